@@ -23,6 +23,7 @@ import io.moorage.cli.commands.RestoreCommand;
 import io.moorage.cli.commands.ServeCommand;
 import io.moorage.cli.commands.SnapshotCommands;
 import io.moorage.cli.commands.StatusCommand;
+import io.moorage.cli.commands.UnmountCommand;
 import io.moorage.cli.commands.UpCommand;
 import io.moorage.cli.commands.UserCommands;
 import io.moorage.cli.commands.VolumeCommands;
@@ -103,6 +104,7 @@ public final class MoorageCommand extends CliCommand {
             BrowseCommands.Du.class,
             DiffCommand.class,
             MountCommand.class,
+            UnmountCommand.class,
             KvCommands.class,
             MembersCommand.class,
             FsckCommand.class,

@@ -25,27 +25,44 @@ final class HolderEvents {
 
     private final Set<UnixSocket> holders = ConcurrentHashMap.newKeySet();
 
+    /** The holders, and the commands that wait for the end of a mount. */
+    private final Set<UnixSocket> listeners = ConcurrentHashMap.newKeySet();
+
+    boolean hasListener() {
+        return !listeners.isEmpty();
+    }
+
     boolean hasHolder() {
         return !holders.isEmpty();
     }
 
     /** Sends a holder the served mounts, and then events. Blocks until the holder leaves. */
     void serve(UnixSocket holder, Set<String> incarnations) throws IOException {
+        holders.add(holder);
         try {
-            // The socket's lock makes events wait for the first message.
-            synchronized (holder) {
-                holders.add(holder);
-                new ControlMessage(ControlMessage.OK, String.join(" ", incarnations)).send(holder);
-            }
-            holder.receive(null);
+            follow(holder, incarnations);
         } finally {
             holders.remove(holder);
         }
     }
 
+    /** As {@link #serve}, for a process that holds no mount. */
+    void follow(UnixSocket holder, Set<String> incarnations) throws IOException {
+        try {
+            // The socket's lock makes events wait for the first message.
+            synchronized (holder) {
+                listeners.add(holder);
+                new ControlMessage(ControlMessage.OK, String.join(" ", incarnations)).send(holder);
+            }
+            holder.receive(null);
+        } finally {
+            listeners.remove(holder);
+        }
+    }
+
     /** A holder that does not read is disconnected, and catches up when it connects again. */
     void send(ControlMessage event) {
-        for (UnixSocket holder : holders) {
+        for (UnixSocket holder : listeners) {
             try {
                 event.send(holder);
             } catch (IOException e) {

@@ -1,7 +1,5 @@
 package io.moorage.mount;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.moorage.mount.budget.DaemonBudget;
@@ -10,7 +8,6 @@ import io.moorage.mount.control.MountException;
 import io.moorage.mount.control.MountException.Kind;
 import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.control.MountStatus;
-import io.moorage.mount.exclusive.RefusedLogs;
 import io.moorage.mount.files.MetadataCache;
 import io.moorage.mount.fuse.ServedMount;
 import io.moorage.mount.linux.Descriptor;
@@ -19,13 +16,10 @@ import io.moorage.mount.linux.FuseDevice;
 import io.moorage.mount.linux.KernelMounts;
 import io.moorage.mount.linux.UnixSocket;
 import io.moorage.mount.remote.HttpTransport;
-import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.Transport;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.Reasons;
-import io.moorage.protocol.v1.DescribeCall;
 import io.moorage.protocol.v1.MountInfo;
-import io.moorage.protocol.v1.MountRequest;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -41,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -66,6 +61,7 @@ public final class MountDaemon implements AutoCloseable {
     private static final Queue<FileLock> LOCKS = new ConcurrentLinkedQueue<>();
 
     private final Path mountsDirectory;
+    private final DeadMounts dead;
     private final UnixSocket listener;
     private final DaemonBudget budget = new DaemonBudget();
     private final PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -80,6 +76,7 @@ public final class MountDaemon implements AutoCloseable {
 
     private MountDaemon(Path stateDirectory) throws IOException {
         mountsDirectory = Files.createDirectories(stateDirectory.resolve("mounts"));
+        dead = new DeadMounts(stateDirectory);
         listener = UnixSocket.listen(ControlMessage.socketIn(stateDirectory));
     }
 
@@ -166,6 +163,14 @@ public final class MountDaemon implements AutoCloseable {
                 events.serve(connection, mounts.keySet());
                 return;
             }
+            if (request.type().equals(ControlMessage.FOLLOW)) {
+                events.follow(
+                        connection,
+                        mounts.keySet().stream()
+                                .filter(incarnation -> isOfDevice(incarnation, request.text()))
+                                .collect(Collectors.toSet()));
+                return;
+            }
             ControlMessage answer;
             try {
                 answer = answer(request);
@@ -189,12 +194,22 @@ public final class MountDaemon implements AutoCloseable {
             case ControlMessage.FETCH -> find(request.text()).handOver(ok);
             case ControlMessage.STATUS -> ok.with(status(find(request.text())));
             case ControlMessage.METRICS -> ok = new ControlMessage(ControlMessage.OK, metrics.scrape());
+            case ControlMessage.DRAIN -> {
+                ServedMount mount = find(request.text());
+                ok = new ControlMessage(ControlMessage.OK, mount.drain(Waiter.upTo(REQUEST_TIMEOUT)))
+                        .with(status(mount));
+            }
             case ControlMessage.DISCARD -> find(request.text()).discard();
             case ControlMessage.PRUNE -> prune(request.words());
             default ->
                 throw new MountException(Kind.INVALID, "the daemon is too old for '" + request.type() + "'; update it");
         }
         return ok;
+    }
+
+    private boolean isOfDevice(String incarnation, String device) {
+        ServedMount mount = mounts.get(incarnation);
+        return mount != null && mount.isConnectedAs(device);
     }
 
     private ServedMount find(String incarnation) throws MountException {
@@ -206,26 +221,32 @@ public final class MountDaemon implements AutoCloseable {
     }
 
     private MountInfo describe(MountSettings settings) throws MountException {
-        Transport transport = new HttpTransport(settings.volume(), budget.responses());
-        MountClient client = new MountClient(settings, 0, () -> 0, transport, budget.clock(), warning -> {});
-        describing.add(transport);
-        try {
-            DescribeCall.Builder call = DescribeCall.newBuilder().setState(settings.state());
-            return client.call(
-                            Waiter.upTo(REQUEST_TIMEOUT),
-                            MountRequest.newBuilder().setDescribe(call))
-                    .getInfo();
-        } catch (Errno e) {
-            if (e.number() != Errno.EINTR) {
-                throw refusalOf(e);
+        try (ClusterProbe cluster = new ClusterProbe(settings, budget, describing)) {
+            try {
+                return cluster.describe();
+            } catch (Errno e) {
+                throw cluster.explain(e);
             }
-            throw new MountException(
-                    Kind.UNAVAILABLE,
-                    "the cluster does not answer at "
-                            + (client.problem().isEmpty() ? settings.access() : client.problem()));
-        } finally {
-            describing.remove(transport);
-            transport.closeIdle();
+        }
+    }
+
+    /** Lets a new mount adopt the state of a dead one, or tells its holder what that one has lost. */
+    private void settlePredecessors(ControlMessage offer) throws IOException, MountException {
+        String incarnation = offer.facts().incarnation();
+        if (mounts.containsKey(incarnation)) {
+            return;
+        }
+        try (ClusterProbe cluster = new ClusterProbe(offer.settings(), budget, describing)) {
+            try {
+                dead.settle(offer.settings(), mountsDirectory.resolve(incarnation), cluster, notice -> {
+                    events.warningsOf(incarnation, offer.settings().path()).accept(notice.message());
+                    if (notice.isLoss()) {
+                        events.send(new ControlMessage(ControlMessage.LOST, incarnation + " " + notice.message()));
+                    }
+                });
+            } catch (Errno e) {
+                throw cluster.explain(e);
+            }
         }
     }
 
@@ -233,23 +254,22 @@ public final class MountDaemon implements AutoCloseable {
         try {
             return mount.status();
         } catch (Errno e) {
-            throw refusalOf(e);
+            throw ClusterProbe.refusalOf(e);
         }
     }
 
-    private static MountException refusalOf(Errno failure) {
-        Kind kind = switch (failure.number()) {
-            case Errno.ENOENT, Errno.ESTALE -> Kind.NOT_FOUND;
-            case Errno.EACCES -> Kind.DENIED;
-            case Errno.EINVAL, Errno.ENOTDIR, Errno.ENAMETOOLONG, Errno.EROFS -> Kind.INVALID;
-            case Errno.EBUSY -> Kind.BUSY;
-            default -> Kind.FAILED;
-        };
-        return new MountException(kind, failure.reason());
+    private void serve(ControlMessage offer) throws IOException, MountException {
+        Descriptor connection = offer.descriptor();
+        try {
+            settlePredecessors(offer);
+        } catch (IOException | MountException | RuntimeException e) {
+            connection.close();
+            throw e;
+        }
+        serve(offer, connection);
     }
 
-    private synchronized void serve(ControlMessage offer) throws IOException, MountException {
-        Descriptor connection = offer.descriptor();
+    private synchronized void serve(ControlMessage offer, Descriptor connection) throws IOException, MountException {
         FuseDevice device = null;
         boolean taken = false;
         try {
@@ -291,27 +311,33 @@ public final class MountDaemon implements AutoCloseable {
         LOG.info("{} at {} has ended", settings.source(), settings.path());
         ServedMount mount = mounts.remove(incarnation);
         String loss = mount == null ? "" : mount.loss();
+        if (!loss.isEmpty() && !events.hasListener()) {
+            try {
+                dead.addLoss(incarnation, settings, loss);
+            } catch (IOException e) {
+                LOG.warn("Cannot leave a note of the loss for the next mount", e);
+            }
+        }
         events.send(new ControlMessage(ControlMessage.ENDED, loss.isEmpty() ? incarnation : incarnation + " " + loss));
     }
 
-    /** The mounts that neither process has are dead. Their programs have got errors, so their unsent writes are dropped, or set aside. */
+    /** The mounts that neither process has are dead. */
     private synchronized void prune(List<String> held) throws IOException {
         try (Stream<Path> directories = Files.list(mountsDirectory)) {
             for (Path directory : directories.toList()) {
                 String incarnation = directory.getFileName().toString();
                 if (!held.contains(incarnation) && !mounts.containsKey(incarnation)) {
-                    LOG.warn("Deleting {}: its mount died with both its holder and its daemon", directory);
-                    RefusedLogs.keepOfDeadMount(directory);
-                    delete(directory);
+                    dead.add(directory);
                 }
             }
         }
+        dead.removeOld();
         exchanged = true;
     }
 
     private static void delete(Path directory) {
         try {
-            MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
+            DeadMounts.delete(directory);
         } catch (IOException e) {
             LOG.warn("Cannot delete {}", directory, e);
         }

@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 public final class MountHolder implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MountHolder.class);
-    private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration CALL_TIMEOUT = DaemonCalls.TIMEOUT;
     private static final long RETRY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
     /** Gets events on the holder's own thread, and must return soon. */
@@ -53,7 +53,7 @@ public final class MountHolder implements AutoCloseable {
         /** Something that the mount's user should know, such as why writes fail or wait. */
         default void warning(MountSettings mount, String message) {}
 
-        /** Comes before {@link #ended} if an exclusive mount could not commit all its changes. */
+        /** Comes before {@link #ended} if a mount could not commit all its changes, and at its start if the mount before it could not. */
         default void lostChanges(MountSettings mount, String message) {}
 
         /** The file system is gone, and all its writes are committed or refused. */
@@ -82,7 +82,7 @@ public final class MountHolder implements AutoCloseable {
         }
     }
 
-    private final Path socket;
+    private final DaemonCalls daemon;
     private final Listener listener;
     /** By incarnation. A mount stays after it was unmounted, until the daemon has sent its last bytes. */
     private final Map<String, Held> held = new ConcurrentHashMap<>();
@@ -95,7 +95,7 @@ public final class MountHolder implements AutoCloseable {
     private volatile boolean closed;
 
     private MountHolder(Path stateDirectory, Listener listener) {
-        this.socket = ControlMessage.socketIn(stateDirectory);
+        this.daemon = new DaemonCalls(stateDirectory);
         this.listener = listener;
     }
 
@@ -236,20 +236,31 @@ public final class MountHolder implements AutoCloseable {
     }
 
     private MountStatus askStatus(Held mount) throws MountException {
-        return call(new ControlMessage(ControlMessage.STATUS, mount.facts().incarnation()))
+        return daemon.call(
+                        new ControlMessage(ControlMessage.STATUS, mount.facts().incarnation()))
                 .status();
+    }
+
+    /** Waits until the changes of a mount are committed, as long as the cluster takes some. Returns why they are not; empty if they are. */
+    public String drain(String id, Waiter waiter) {
+        Optional<Held> mount = find(id);
+        try {
+            return mount.isEmpty() ? "" : daemon.drain(mount.get().facts().incarnation(), waiter);
+        } catch (MountException e) {
+            return Reasons.of(e);
+        }
     }
 
     /** Returns the daemon's metrics, in the format of Prometheus. */
     public String metrics() throws MountException {
-        return call(new ControlMessage(ControlMessage.METRICS, "")).text();
+        return daemon.call(new ControlMessage(ControlMessage.METRICS, "")).text();
     }
 
     /** Asks the cluster for the space and the root of a volume, which need not be mounted. Gives up after 10 s. */
     public MountInfo describe(MountSettings settings) throws MountException {
         try {
             String type = settings.isExclusive() ? ControlMessage.DESCRIBE_EXCLUSIVE : ControlMessage.DESCRIBE;
-            return call(new ControlMessage(type, "").with(settings)).info();
+            return daemon.call(new ControlMessage(type, "").with(settings)).info();
         } catch (IOException e) {
             throw new MountException(Kind.FAILED, Reasons.of(e), e);
         }
@@ -315,7 +326,7 @@ public final class MountHolder implements AutoCloseable {
 
     /** Makes the daemon stop waiting for the cluster, and drop the unsent writes of a mount that was unmounted or aborted. */
     public void discard(Stalled mount) throws MountException {
-        call(new ControlMessage(ControlMessage.DISCARD, mount.incarnation()));
+        daemon.call(new ControlMessage(ControlMessage.DISCARD, mount.incarnation()));
     }
 
     private Optional<Held> find(String id) {
@@ -326,7 +337,8 @@ public final class MountHolder implements AutoCloseable {
 
     private void requireDaemon() throws MountException {
         if (!awaitDaemon(CALL_TIMEOUT)) {
-            throw new MountException(Kind.UNAVAILABLE, "no mount daemon listens at " + socket + "; see its log");
+            throw new MountException(
+                    Kind.UNAVAILABLE, "no mount daemon listens at " + daemon.socket() + "; see its log");
         }
     }
 
@@ -334,7 +346,7 @@ public final class MountHolder implements AutoCloseable {
     private boolean offer(Held mount) {
         Held latest = held.getOrDefault(mount.facts().incarnation(), mount);
         try {
-            call(new ControlMessage(ControlMessage.SERVE, "")
+            daemon.call(new ControlMessage(ControlMessage.SERVE, "")
                     .with(latest.settings())
                     .with(latest.facts())
                     .with(latest.connection()));
@@ -345,18 +357,9 @@ public final class MountHolder implements AutoCloseable {
         }
     }
 
-    private ControlMessage call(ControlMessage request) throws MountException {
-        try (UnixSocket connection = UnixSocket.connect(socket)) {
-            request.send(connection);
-            return ControlMessage.receive(connection, CALL_TIMEOUT).orThrow();
-        } catch (IOException e) {
-            throw new MountException(Kind.UNAVAILABLE, "the mount daemon does not answer: " + Reasons.of(e), e);
-        }
-    }
-
     private void watchDaemons() {
         while (!closed) {
-            try (UnixSocket events = UnixSocket.connect(socket)) {
+            try (UnixSocket events = UnixSocket.connect(daemon.socket())) {
                 watch = events;
                 new ControlMessage(ControlMessage.WATCH, "").send(events);
                 exchangeMounts(ControlMessage.receive(events, CALL_TIMEOUT).words());
@@ -380,11 +383,11 @@ public final class MountHolder implements AutoCloseable {
         held.values().forEach(this::offer);
         for (String incarnation : served) {
             if (!held.containsKey(incarnation)) {
-                ControlMessage mount = call(new ControlMessage(ControlMessage.FETCH, incarnation));
+                ControlMessage mount = daemon.call(new ControlMessage(ControlMessage.FETCH, incarnation));
                 held.put(incarnation, new Held(mount.settings(), mount.facts(), mount.descriptor()));
             }
         }
-        call(new ControlMessage(ControlMessage.PRUNE, String.join(" ", held.keySet())));
+        daemon.call(new ControlMessage(ControlMessage.PRUNE, String.join(" ", held.keySet())));
     }
 
     private void handle(ControlMessage event) {
@@ -392,6 +395,8 @@ public final class MountHolder implements AutoCloseable {
         Held mount = held.get(parts[0]);
         if (mount != null && event.type().equals(ControlMessage.WARNING)) {
             listener.warning(mount.settings(), parts[1]);
+        } else if (mount != null && event.type().equals(ControlMessage.LOST)) {
+            listener.lostChanges(mount.settings(), parts[1]);
         } else if (mount != null && event.type().equals(ControlMessage.ENDED)) {
             if (parts.length > 1) {
                 listener.lostChanges(mount.settings(), parts[1]);

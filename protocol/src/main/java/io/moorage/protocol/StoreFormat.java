@@ -80,6 +80,9 @@ public final class StoreFormat {
     /** A group's time can go back. */
     public static final int TIME_CORRECTION = 15;
 
+    /** The session of a mount outlasts its lease until another writer needs its directory or its locks. */
+    public static final int DORMANT_SESSIONS = 15;
+
     /** The newest format that this build supports. */
     public static final int NEWEST = 15;
 

@@ -215,6 +215,33 @@ class ExclusiveMountIT {
         assertThat(rest.files(VOLUME).put("ended/late", new byte[1])).isEqualTo(200);
     }
 
+    @Test
+    void theSameCommandContinuesWithTheChangesOfAKilledMountOrSaysThatTheyAreLost() throws Exception {
+        MountProcess mount = hold("again");
+        byte[] bytes = refuseLate(mount, "kept");
+        mount.kill();
+
+        assertThat(mount.restart().resolve("kept")).hasBinaryContent(bytes);
+        assertThat(mount.messages()).contains("unsent changes; this one sends them");
+        var refused = cluster.run("unmount", mount.path().toString(), "--state-directory=" + mount.state());
+        assertThat(refused.exitCode()).isEqualTo(ExitCode.FAILED.number());
+        assertThat(refused.err()).contains("stays mounted", "quota");
+        deleteFiller();
+        cluster.run("unmount", mount.path().toString(), "--state-directory=" + mount.state())
+                .succeeded();
+        assertThat(get("again/kept")).isEqualTo(bytes);
+        assertThat(mount.awaitExit()).as(mount.messages()).isZero();
+
+        byte[] lost = refuseLate(mount.restart(), "lost");
+        Path log = refusedLogOf(mount);
+        mount.kill();
+        endLease("again");
+
+        assertThat(mount.restart().messages()).contains("are kept in " + log);
+        assertThat(bytesIn(log)).isEqualTo(lost);
+        assertThat(mount.stop()).isEqualTo(ExitCode.FAILED.number());
+    }
+
     /** Makes a write that succeeds, and that the cluster refuses because a file outside has filled the quota. Returns its bytes. */
     private static byte[] refuseLate(MountProcess mount, String name) throws Exception {
         byte[] bytes = new byte[256 * 1024];

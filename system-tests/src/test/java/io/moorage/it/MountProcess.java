@@ -123,6 +123,20 @@ final class MountProcess implements AutoCloseable {
         orphans.forEach(ProcessHandle::destroyForcibly);
     }
 
+    /** Kills holder and daemon, as a loss of power does. */
+    void kill() throws InterruptedException {
+        List<ProcessHandle> daemons = holder.children().toList();
+        holder.destroyForcibly().waitFor();
+        daemons.forEach(ProcessHandle::destroyForcibly);
+        await().atMost(LIMIT).until(() -> KernelMounts.isDead(path()));
+    }
+
+    /** Runs the same command again. */
+    MountProcess restart() throws IOException {
+        holder = command.start();
+        return awaitMounted();
+    }
+
     /** Sends SIGTERM, and returns the exit code. */
     int stop() throws InterruptedException {
         holder.destroy();

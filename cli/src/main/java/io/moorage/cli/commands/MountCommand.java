@@ -3,6 +3,7 @@ package io.moorage.cli.commands;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.Session;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.process.JavaCommand;
 import io.moorage.mount.DaemonLauncher;
@@ -42,7 +43,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "mount",
         description = {
-            "Mounts a volume, or a directory of it, as a file system, until Ctrl-C or `umount PATH`.",
+            "Mounts a volume, or a directory of it, as a file system, until Ctrl-C or `moorage unmount PATH`.",
             "The volume must be mountable: see `moorage volume set --mountable`. Earlier states are read-only. Needs Linux with"
                     + " FUSE, and without root the program fusermount3."
         })
@@ -111,7 +112,7 @@ public final class MountCommand extends CliCommand {
                     + (readOnly ? "--read-only" : "an earlier state"));
         }
         Path target = mountPoint();
-        Path state = stateDirectoryOf(target);
+        Path state = stateDirectoryOf(session, stateDirectory, target);
         Optional<MetricsFile> metrics =
                 Optional.ofNullable(metricsFile).map(file -> new MetricsFile(file, target, session::warn));
         MountSettings settings = new MountSettings(
@@ -170,7 +171,7 @@ public final class MountCommand extends CliCommand {
     }
 
     /** The default depends only on the mount point, so that the same command finds the daemon of one that was killed. */
-    private Path stateDirectoryOf(Path target) {
+    static Path stateDirectoryOf(Session session, @Nullable Path stateDirectory, Path target) {
         Path state = stateDirectory != null
                 ? stateDirectory
                 : session.variable("XDG_STATE_HOME")
@@ -271,9 +272,11 @@ public final class MountCommand extends CliCommand {
 
     private void unmountAndExit(MountHolder holder, Path target) {
         try {
+            String problem = holder.drain(ID, () -> false);
             boolean done;
             try {
                 done = holder.unmount(ID, false, UNMOUNT_WAIT);
+                problem = done || !problem.isEmpty() ? problem : "it has not ended in time";
             } catch (MountException e) {
                 if (e.kind() != MountException.Kind.BUSY) {
                     throw e;
@@ -283,6 +286,10 @@ public final class MountCommand extends CliCommand {
             if (!done) {
                 session.warn(
                         target + " is detached; its daemon stays until all files are closed and their writes are sent");
+                if (!problem.isEmpty()) {
+                    session.warn("the cluster may lack changes: " + problem + "; keep this machine running");
+                    result = ExitCode.FAILED;
+                }
             }
         } catch (MountException e) {
             session.warn(Reasons.of(e));
@@ -292,7 +299,7 @@ public final class MountCommand extends CliCommand {
         Runtime.getRuntime().halt(result.number());
     }
 
-    private static ExitCode exitCodeOf(MountException failure) {
+    static ExitCode exitCodeOf(MountException failure) {
         return switch (failure.kind()) {
             case NOT_FOUND -> ExitCode.NOT_FOUND;
             case INVALID -> ExitCode.USAGE;

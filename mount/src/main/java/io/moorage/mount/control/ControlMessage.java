@@ -39,13 +39,22 @@ public final class ControlMessage {
     public static final String STATUS = "status";
     /** Request. The answer's text has the metrics of all mounts, in the format of Prometheus. */
     public static final String METRICS = "metrics";
-    /** Request whose text lists the holder's incarnations. The daemon deletes the state of others that it does not serve. */
+    /** Request whose text lists the holder's incarnations. The daemon takes others that it does not serve for dead. */
     public static final String PRUNE = "prune";
     /** Request whose text is an incarnation. The daemon stops waiting for the cluster, and drops the unsent writes. */
     public static final String DISCARD = "discard";
     /** Request. The answer's text lists the served incarnations. Events follow until the daemon ends. */
     public static final String WATCH = "watch";
-    /** Event whose text is an incarnation: the file system is gone, and all its writes are committed or refused. Lost changes of an exclusive mount add a space and a message. */
+
+    /** As WATCH, from a process that holds no mount. Its text is MAJOR:MINOR, and the answer lists only the mount of that device. */
+    public static final String FOLLOW = "follow";
+
+    /** Request whose text is an incarnation. After up to 10 s, the answer has its status, and as text why earlier changes are not committed. */
+    public static final String DRAIN = "drain";
+
+    /** Event whose text is an incarnation, a space, and what the mount before that one has lost. It follows a WARNING. */
+    public static final String LOST = "lost";
+    /** Event whose text is an incarnation: the file system is gone, and all its writes are committed or refused. Lost changes add a space and a message. */
     public static final String ENDED = "ended";
     /** Event whose text is an incarnation, a space, and a message for the user. */
     public static final String WARNING = "warning";

@@ -24,6 +24,8 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>Consecutive writes and changes of attributes become one change with a step for each file. So a file that tar writes in pieces and
  * then gives its owner, mode and time costs the cluster one command after its creation, and a page that is written twice is sent once.
+ *
+ * <p>A tentative record is sent only when all before it are committed. So its call can take it back if one of those is refused.
  */
 @NullMarked
 final class Batch implements MountClient.Payload {
@@ -102,7 +104,8 @@ final class Batch implements MountClient.Payload {
             boolean joins = joinsLastChange(record.step());
             if (stepBytes > MAX_STEP_BYTES
                     || dataBytes > StoreLimits.MAX_MOUNT_WRITE_BYTES
-                    || (!joins && call.getChangesCount() == maxChanges)) {
+                    || (!joins && call.getChangesCount() == maxChanges)
+                    || (record.header.isTentative() && call.getChangesCount() > 0)) {
                 break;
             }
             if (!joins) {
@@ -112,6 +115,23 @@ final class Batch implements MountClient.Payload {
             add(record);
         }
         finishWrites();
+    }
+
+    /**
+     * Returns a batch that uses up the number of a tentative write, with the outcome TOO_LARGE and no effect. If a late copy of the write comes
+     * first, the outcome is that of the write.
+     */
+    static Batch insteadOf(LogRecord write) {
+        MountRequest.Builder step = write.step().toBuilder();
+        step.getWriteBuilder().clearRanges().setTruncateTo(StoreLimits.MAX_COMPOSED_BYTES + 1);
+        Batch batch = new Batch(List.of(), 0);
+        batch.call
+                .addChangesBuilder()
+                .setFirst(write.sequence())
+                .setLast(write.sequence())
+                .setTentative(true)
+                .addSteps(step);
+        return batch;
     }
 
     private boolean joinsLastChange(MountRequest step) {

@@ -1,5 +1,6 @@
 package io.moorage.mount.exclusive;
 
+import com.google.common.collect.Maps;
 import io.moorage.mount.files.Caller;
 import io.moorage.mount.files.MountContext;
 import io.moorage.mount.linux.Errno;
@@ -7,9 +8,12 @@ import io.moorage.mount.remote.RemoteErrors;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.v1.LogProgress;
 import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
+import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -29,15 +33,15 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class CallRunner {
-    /** The quota may have room again once deletions are committed, or because it was raised. */
+    /** The quota or the state directory may have room again once the log is committed. */
     private static final class NoRoom extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
-        final String field;
+        final Errno error;
 
-        NoRoom(String field) {
+        NoRoom(Errno error) {
             super(null, null, false, false);
-            this.field = field;
+            this.error = error;
         }
     }
 
@@ -58,6 +62,12 @@ final class CallRunner {
     /** The same for a call that a former daemon has left. */
     private @Nullable Trial inheritedTrial;
 
+    /** Set within {@link #tryChange}. */
+    private boolean mustNotWait;
+
+    /** Set within {@link #replay}. */
+    private @Nullable LogRecord replayed;
+
     CallRunner(MountContext mount, LogSender sender, TreeCache cache) {
         this.mount = mount;
         this.sender = sender;
@@ -66,7 +76,30 @@ final class CallRunner {
 
     /** Returns the time for a change. The cluster stores the times that it derives in milliseconds. */
     Instant now() {
-        return mount.clock().now().truncatedTo(ChronoUnit.MILLIS);
+        synchronized (sender) {
+            return replayed == null
+                    ? mount.clock().now().truncatedTo(ChronoUnit.MILLIS)
+                    : Instant.ofEpochMilli(replayed.step().getTimeMs());
+        }
+    }
+
+    /** Returns the step that a call repeats; null for a new call. It has the choices that the former daemon has made. */
+    @Nullable
+    MountRequest replayedStep() {
+        return replayed == null ? null : replayed.step();
+    }
+
+    /** Runs the call of an inherited record again, for its effect on the cache. */
+    void replay(LogRecord record, Runnable call) {
+        repeat(mount.background(), waiter -> {}, () -> {
+            replayed = record;
+            try {
+                call.run();
+                return true;
+            } finally {
+                replayed = null;
+            }
+        });
     }
 
     /** For each call that a former daemon has left: whether that has logged its change, perhaps without marking the call. */
@@ -91,7 +124,7 @@ final class CallRunner {
                     long sequence = inheritedTrial.sequence;
                     // The call has come, so later changes wait for it however long the cluster takes.
                     inheritedTrial = null;
-                    if (awaitOutcome(caller, sequence).getError() == MountError.MOUNT_ERROR_UNSPECIFIED) {
+                    if (awaitOutcome(caller, sequence, () -> {}).getError() == MountError.MOUNT_ERROR_UNSPECIFIED) {
                         caller.mark();
                     }
                 }
@@ -101,7 +134,7 @@ final class CallRunner {
     }
 
     <T> T read(Waiter waiter, Supplier<T> call) {
-        return repeat(waiter, sender::awaitCurrent, call);
+        return repeat(waiter, sender::awaitReadable, call);
     }
 
     <T> T change(Waiter waiter, Supplier<T> call) {
@@ -130,10 +163,8 @@ final class CallRunner {
                 missing.load.accept(waiter);
             } catch (NoRoom full) {
                 if (hasAskedForRoom) {
-                    String reason = "volume '" + mount.settings().volume() + "' is full: delete something or raise "
-                            + full.field;
-                    mount.warnings().accept(reason);
-                    throw new Errno(Errno.EDQUOT, reason);
+                    mount.warnings().accept(full.error.reason());
+                    throw full.error;
                 }
                 sender.refresh(waiter);
                 hasAskedForRoom = true;
@@ -141,18 +172,21 @@ final class CallRunner {
         }
     }
 
-    /** Runs a call that has no tentative change, unless it would have to wait. The log may exceed its limits for it. */
+    /** Runs a call, unless it would have to wait. The log may exceed its limits for it. */
     boolean tryChange(Runnable call) {
         synchronized (sender) {
+            sender.checkNotRefused();
             if (!sender.isCurrent() || hasTrial() || !sender.hasRoom(2)) {
                 return false;
             }
-            sender.checkNotRefused();
+            mustNotWait = true;
             try {
                 call.run();
                 return true;
             } catch (TreeCache.Missing | NoRoom needsWait) {
                 return false;
+            } finally {
+                mustNotWait = false;
             }
         }
     }
@@ -171,7 +205,7 @@ final class CallRunner {
             sender.drainAll(waiter);
         }
         do {
-            sender.awaitCurrent(waiter);
+            sender.awaitReadable(waiter);
             sender.checkNotRefused();
             sender.awaitRoom(waiter);
             if (hasTrial()) {
@@ -187,14 +221,48 @@ final class CallRunner {
      * @param caller null for a change that no call waits for
      */
     MountResponse log(@Nullable Caller caller, Change change, BiConsumer<LogRecord, MountResponse> effect) {
+        if (replayed != null) {
+            change.isTentative = replayed.header.isTentative();
+            apply(replayed, change, effect);
+            return MountResponse.getDefaultInstance();
+        }
+        if (change.isTentative && mustNotWait) {
+            throw new TreeCache.Missing(waiter -> {});
+        }
         checkQuota(change);
-        long requestId = caller == null || change.isRepeatable ? 0 : caller.id();
-        LogRecord record = sender.append(
-                new LogRecord.Header(
-                        sender.log().last() + 1, requestId, change.step.build(), change.isTentative, change.hasKey),
-                change.data);
-        change.touched.forEach(node -> node.changedBy = record.sequence());
+        LogRecord record = append(caller == null || change.isRepeatable ? 0 : caller.id(), change);
+        Map<Node, Long> changedBefore =
+                change.isTentative ? Maps.toMap(change.touched, node -> node.changedBy) : Map.of();
         reserve(record, change.entries, change.bytes);
+        apply(record, change, effect);
+        MountResponse outcome = MountResponse.getDefaultInstance();
+        if (change.isTentative) {
+            outcome = awaitOutcome(Objects.requireNonNull(caller), record.sequence(), () -> {
+                changedBefore.forEach((node, sequence) -> node.changedBy = sequence);
+                reservedEntries -= change.entries;
+                reservedBytes -= change.bytes;
+            });
+            RemoteErrors.check(outcome, mount.warnings());
+        }
+        if (caller != null && !change.isRepeatable) {
+            caller.mark();
+        }
+        return outcome;
+    }
+
+    private LogRecord append(long requestId, Change change) {
+        try {
+            return sender.append(
+                    new LogRecord.Header(
+                            sender.log().last() + 1, requestId, change.step.build(), change.isTentative, change.hasKey),
+                    change.data);
+        } catch (IOException e) {
+            throw new NoRoom(ParkedWrites.diskFull(mount.directory(), e));
+        }
+    }
+
+    private static void apply(LogRecord record, Change change, BiConsumer<LogRecord, MountResponse> effect) {
+        change.touched.forEach(node -> node.changedBy = record.sequence());
         if (change.isTentative) {
             record.whenCommitted(outcome -> {
                 if (outcome.getError() == MountError.MOUNT_ERROR_UNSPECIFIED) {
@@ -204,19 +272,12 @@ final class CallRunner {
         } else {
             effect.accept(record, MountResponse.getDefaultInstance());
         }
-        MountResponse outcome = change.isTentative
-                ? RemoteErrors.check(awaitOutcome(Objects.requireNonNull(caller), record.sequence()), mount.warnings())
-                : MountResponse.getDefaultInstance();
-        if (caller != null && !change.isRepeatable) {
-            caller.mark();
-        }
-        return outcome;
     }
 
-    private MountResponse awaitOutcome(Waiter waiter, long sequence) {
+    private MountResponse awaitOutcome(Waiter waiter, long sequence, Runnable onRetraction) {
         isTrying = true;
         try {
-            sender.awaitCommit(waiter, sequence);
+            sender.awaitTrial(waiter, sequence, onRetraction);
             return sender.progress().getOutcome();
         } finally {
             isTrying = false;
@@ -224,13 +285,19 @@ final class CallRunner {
         }
     }
 
+    private NoRoom quotaFull(String field) {
+        return new NoRoom(new Errno(
+                Errno.EDQUOT,
+                "volume '" + mount.settings().volume() + "' is full: delete something or raise " + field));
+    }
+
     private void checkQuota(Change change) {
         LogProgress room = sender.progress();
         if (change.bytes > 0 && room.hasFreeBytes() && reservedBytes + change.bytes > room.getFreeBytes()) {
-            throw new NoRoom("quota.bytes");
+            throw quotaFull("quota.bytes");
         }
         if (change.entries > 0 && room.hasFreeEntries() && reservedEntries + change.entries > room.getFreeEntries()) {
-            throw new NoRoom("quota.entries");
+            throw quotaFull("quota.entries");
         }
     }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** A change that a call has checked against the cache, and wants to log. */
 @NullMarked
 final class Change {
-    private static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0);
+    static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0);
 
     final MountRequest.Builder step = MountRequest.newBuilder();
     final FileTimestamp time;

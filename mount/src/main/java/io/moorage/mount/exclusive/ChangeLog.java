@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It survives the daemon, but is never synced: a machine that stops takes the mount along, and fsync(2) waits for the cluster. It is a
  * directory of segment files, each named by its first record. A record is a CRC-32C of its rest, the lengths of step and bytes, the
- * flags, its number, the id of the kernel's call, the step, and the bytes. The last record always stays: it tells the next daemon which
- * call its predecessor may not have marked.
+ * flags, its number, the id of the kernel's call, the step, and the bytes. The last record stays unless the disk is full: it tells the next
+ * daemon which call its predecessor may not have marked.
  */
 @NullMarked
 final class ChangeLog implements Closeable {
@@ -52,6 +52,9 @@ final class ChangeLog implements Closeable {
     private long heapBytes;
     private long storedBytes;
 
+    /** An append has failed, so the last segment is deleted as soon as its records are committed. */
+    private boolean needsSpace;
+
     /** Reads what an earlier daemon has left in the directory of a mount. */
     ChangeLog(Path mountDirectory, MountCounters counters, long now) throws IOException {
         this.directory = Files.createDirectories(mountDirectory.resolve(DIRECTORY));
@@ -67,7 +70,9 @@ final class ChangeLog implements Closeable {
                 }
             }
         }
-        isDamaged = last() < counters.get(Value.LAST_RECORD);
+        // After a loss of power, the counter may be older than the files.
+        isDamaged = last() < counters.get(Value.LAST_RECORD)
+                || (!segments.isEmpty() && segments.getLast().path.compareTo(pathOf(last() + 1)) > 0);
     }
 
     /** Returns the position of the next record; -1 if this one is torn, damaged, or follows a gap. */
@@ -90,8 +95,8 @@ final class ChangeLog implements Closeable {
         MountRequest step =
                 MountRequest.parseFrom(readFully(segment.channel, at + HEADER_BYTES, ByteBuffer.allocate(stepBytes)));
         int flags = head.getInt(12);
-        newest = new LogRecord.Header(
-                sequence, head.getLong(24), step, (flags & TENTATIVE) != 0, (flags & HAS_KEY) != 0);
+        long requestId = sequence > counters.get(Value.ADOPTED_RECORD) ? head.getLong(24) : 0;
+        newest = new LogRecord.Header(sequence, requestId, step, (flags & TENTATIVE) != 0, (flags & HAS_KEY) != 0);
         if (sequence > last()) {
             add(new LogRecord(newest, segment, dataPosition, dataBytes, now));
         }
@@ -119,6 +124,47 @@ final class ChangeLog implements Closeable {
 
     /** Appends the record after {@link #last}. After a failure the log is as before. */
     LogRecord append(LogRecord.Header header, ByteBuffer data, long now) throws IOException {
+        try {
+            return write(header, data, now);
+        } catch (IOException e) {
+            needsSpace = true;
+            if (!records.isEmpty()) {
+                throw e;
+            }
+            deleteSegments();
+            return write(header, data, now);
+        }
+    }
+
+    private void deleteSegments() throws IOException {
+        position = SEGMENT_BYTES;
+        needsSpace = false;
+        while (!segments.isEmpty()) {
+            deleteFirstSegment();
+        }
+    }
+
+    private void deleteFirstSegment() throws IOException {
+        SegmentFile done = segments.removeFirst();
+        done.channel.close();
+        Files.deleteIfExists(done.path);
+    }
+
+    /** Removes the last record, which this daemon has appended and never sent. */
+    void retractLast() throws IOException {
+        LogRecord record = records.getLast();
+        // In this order, the next daemon finds either the whole record or none.
+        counters.set(Value.LAST_RECORD, record.sequence() - 1);
+        long start = record.dataPosition - record.step().getSerializedSize() - HEADER_BYTES;
+        record.file.channel.truncate(start);
+        position = start;
+        records.removeLast();
+        heapBytes -= record.heapBytes();
+        storedBytes -= record.storedBytes();
+        newest = null;
+    }
+
+    private LogRecord write(LogRecord.Header header, ByteBuffer data, long now) throws IOException {
         byte[] step = header.step().toByteArray();
         ByteBuffer head = ByteBuffer.allocate(HEADER_BYTES + step.length);
         head.putInt(0).putInt(step.length).putInt(data.remaining());
@@ -134,8 +180,13 @@ final class ChangeLog implements Closeable {
         SegmentFile segment = segments.getLast();
         ByteBuffer[] parts = {head, data.duplicate()};
         segment.channel.position(position);
-        while (head.hasRemaining() || parts[1].hasRemaining()) {
-            segment.channel.write(parts);
+        try {
+            while (head.hasRemaining() || parts[1].hasRemaining()) {
+                segment.channel.write(parts);
+            }
+        } catch (IOException e) {
+            segment.channel.truncate(position);
+            throw e;
         }
         LogRecord record = new LogRecord(header, segment, position + head.limit(), data.remaining(), now);
         position = record.dataPosition + record.dataBytes;
@@ -147,14 +198,22 @@ final class ChangeLog implements Closeable {
 
     /** A former daemon may have left a file of this name, with a torn record. */
     private void startSegment(long sequence) throws IOException {
-        Path path = directory.resolve(Strings.padStart(Long.toString(sequence), 19, '0'));
-        FileChannel channel =
-                FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+        Path path = pathOf(sequence);
+        FileChannel channel = FileChannel.open(
+                path,
+                StandardOpenOption.CREATE,
+                StandardOpenOption.TRUNCATE_EXISTING,
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE);
         if (!segments.isEmpty() && segments.getLast().path.equals(path)) {
             segments.removeLast().channel.close();
         }
         segments.add(new SegmentFile(path, channel));
         position = 0;
+    }
+
+    private Path pathOf(long sequence) {
+        return directory.resolve(Strings.padStart(Long.toString(sequence), 19, '0'));
     }
 
     private void add(LogRecord record) {
@@ -176,9 +235,11 @@ final class ChangeLog implements Closeable {
             needed = records.isEmpty() ? record.file : records.getFirst().file;
         }
         while (needed != null && !segments.getFirst().equals(needed)) {
-            SegmentFile done = segments.removeFirst();
-            done.channel.close();
-            Files.deleteIfExists(done.path);
+            deleteFirstSegment();
+        }
+        // The call of a tentative record is marked only after its commit.
+        if (needsSpace && records.isEmpty() && (newest == null || !newest.isTentative())) {
+            deleteSegments();
         }
     }
 
@@ -208,7 +269,7 @@ final class ChangeLog implements Closeable {
 
     /** Returns how many changes the cluster has not confirmed, with those that are missing here. */
     long unconfirmed() {
-        return Math.max(last(), counters.get(Value.LAST_RECORD)) - committed;
+        return Math.max(last() + (isDamaged ? 1 : 0), counters.get(Value.LAST_RECORD)) - committed;
     }
 
     long heapBytes() {

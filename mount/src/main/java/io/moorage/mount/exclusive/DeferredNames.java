@@ -11,8 +11,11 @@ import io.moorage.protocol.v1.CreateCall;
 import io.moorage.protocol.v1.ExchangeCall;
 import io.moorage.protocol.v1.FileIdRange;
 import io.moorage.protocol.v1.LinkCall;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.MoveCall;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -37,20 +40,22 @@ final class DeferredNames {
     }
 
     /** Creates a file without a name if the call has none. */
-    Node create(Caller caller, CreateCall.Builder call) {
+    Node create(@Nullable Caller caller, CreateCall.Builder call) {
         Node directory = cache.directory(call.getDirectoryId());
         int type = call.getMode() & FileModes.TYPE_BITS;
         boolean isNamed = !call.getName().isEmpty();
         checkType(type, call.getLinkTarget(), isNamed);
         int keyBytes = isNamed ? checkFree(directory, call.getName(), type == FileModes.DIRECTORY) : 0;
-        long id = nextFileId();
+        long id = calls.replayedStep() == null ? nextFileId() : call.getFileId();
         Change change = new Change(calls.now(), isNamed ? directory : null);
         change.entries = 1;
         change.bytes = call.getLinkTarget().size();
         if (isNamed) {
             change.step.setCreate(call.setFileId(id));
         } else {
-            openFiles.requireRoomToKeep();
+            if (caller != null) {
+                openFiles.requireRoomToKeep();
+            }
             change.step.setCreateUnnamed(call.setFileId(id));
         }
         MountedFile file = MountedFile.newBuilder()
@@ -63,20 +68,24 @@ final class DeferredNames {
                 .setAllocatedBytes(change.bytes)
                 .setUnlinked(!isNamed)
                 .build();
-        calls.log(caller, change, (record, outcome) -> {
+        BiConsumer<LogRecord, MountResponse> effect = (record, outcome) -> {
             lastFileId = id;
             Node node = cache.add(file, keyBytes);
             node.changedBy = record.sequence();
+            node.createdBy = record.sequence();
             node.names.setEmpty();
             if (type == FileModes.REGULAR) {
                 node.unsent.put(0, Long.MAX_VALUE, record);
             }
             if (isNamed) {
                 setName(directory, call.getName(), node, change, record);
-            } else {
-                openFiles.keep(id);
             }
-        });
+        };
+        if (isNamed || caller == null) {
+            calls.log(caller, change, effect);
+        } else {
+            openFiles.keepNew(caller.id(), id, () -> calls.log(caller, change, effect));
+        }
         return cache.node(id);
     }
 
@@ -130,7 +139,7 @@ final class DeferredNames {
         directory.touch(change.time);
     }
 
-    Node link(Caller caller, LinkCall.Builder call) {
+    Node link(@Nullable Caller caller, LinkCall.Builder call) {
         Node file = cache.existing(call.getFileId());
         Node directory = cache.directory(call.getDirectoryId());
         checkFree(directory, call.getName(), false);
@@ -148,12 +157,14 @@ final class DeferredNames {
                     change.time,
                     next -> next.setUnlinked(false).setOtherNames(wasUnlinked ? 0 : next.getOtherNames() + 1));
             setName(directory, call.getName(), file, change, record);
-            openFiles.stopKeeping(file.id);
+            if (caller != null) {
+                openFiles.stopKeeping(file.id);
+            }
         });
         return file;
     }
 
-    void remove(Caller caller, long directoryId, String name, boolean isDirectory) {
+    void remove(@Nullable Caller caller, long directoryId, String name, boolean isDirectory) {
         Node directory = cache.directory(directoryId);
         Node file = cache.requireChild(directory, name);
         Change change = new Change(calls.now(), directory, file);
@@ -187,6 +198,12 @@ final class DeferredNames {
         // Other writers may have deleted the names outside.
         boolean hasNameOutside = file.file().getHasNameOutside();
         change.isTentative |= hasNameOutside;
+        MountRequest replayed = calls.replayedStep();
+        if (replayed != null) {
+            return replayed.hasMove()
+                    ? replayed.getMove().getKeepFileId()
+                    : replayed.getRemove().getKeepFileId();
+        }
         if (!openFiles.isOpen(file.id) || (file.file().getOtherNames() > 0 && !hasNameOutside)) {
             return 0;
         }
@@ -216,7 +233,7 @@ final class DeferredNames {
         }
     }
 
-    void move(Caller caller, MoveCall.Builder call) {
+    void move(@Nullable Caller caller, MoveCall.Builder call) {
         Node from = cache.directory(call.getFromDirectoryId());
         Node to = cache.directory(call.getToDirectoryId());
         Node source = cache.requireChild(from, call.getFromName());
@@ -249,7 +266,7 @@ final class DeferredNames {
         }
     }
 
-    void exchange(Caller caller, ExchangeCall.Builder call) {
+    void exchange(@Nullable Caller caller, ExchangeCall.Builder call) {
         Node firstDirectory = cache.directory(call.getFirstDirectoryId());
         Node secondDirectory = cache.directory(call.getSecondDirectoryId());
         Node first = cache.requireChild(firstDirectory, call.getFirstName());
@@ -271,11 +288,15 @@ final class DeferredNames {
         if (!openFiles.isOpen(fileId)) {
             Node file = cache.node(fileId);
             if (file.file().getUnlinked() && !file.isGone) {
-                Change change = new Change(calls.now(), file);
-                change.step.getReleaseBuilder().setFileId(fileId);
-                calls.log(null, change, (record, outcome) -> file.isGone = true);
+                free(file);
             }
             openFiles.stopKeeping(fileId);
         }
+    }
+
+    void free(Node file) {
+        Change change = new Change(calls.now(), file);
+        change.step.getReleaseBuilder().setFileId(file.id);
+        calls.log(null, change, (record, outcome) -> file.isGone = true);
     }
 }

@@ -4,6 +4,7 @@ import com.google.common.math.LongMath;
 import io.moorage.mount.files.Caller;
 import io.moorage.mount.files.Stat;
 import io.moorage.mount.linux.Errno;
+import io.moorage.protocol.ExtentLists;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.CopyCall;
@@ -16,15 +17,20 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Changes the bytes, the size and the attributes of files, by the rules of the store's {@code RangeWrites} and {@code FileFields}. Its
  * methods run within {@link CallRunner#change}.
+ *
+ * <p>Near the limit of its extents, the writes to a file are tentative: only the cluster knows whether compaction can make room.
  */
 @NullMarked
 final class DeferredWrites {
     /** Sharing waits for a commit of the whole log. The kernel copies fewer bytes sooner than that. */
     private static final int MIN_SHARED_BYTES = 1 << 20;
+
+    private static final int MAX_DEFERRED_EXTENTS = StoreLimits.MAX_EXTENTS - 256;
 
     private final TreeCache cache;
     private final CallRunner calls;
@@ -34,16 +40,17 @@ final class DeferredWrites {
         this.calls = calls;
     }
 
-    void write(Caller caller, long fileId, long offset, ByteBuffer data) {
+    void write(@Nullable Caller caller, long fileId, long offset, int length, ByteBuffer data) {
         Node file = cache.existing(fileId);
-        int length = data.remaining();
         long end = LongMath.saturatedAdd(offset, length);
         Change change = ofBytes(file, Math.max(file.file().getSize(), end));
         change.data = data;
+        // The write stays parked until its outcome is known.
+        change.isRepeatable = change.isTentative;
         change.hasKey = file.file().getHasKey();
         change.step.getWriteBuilder().addRangesBuilder().setOffset(offset).setLength(length);
         calls.log(caller, change, (record, outcome) -> {
-            file.unsent.put(offset, end, record);
+            noteUnsent(file, offset, end, record);
             changeBytes(file, change, Math.max(file.file().getSize(), end), length);
         });
     }
@@ -56,15 +63,34 @@ final class DeferredWrites {
             throw new Errno(Errno.EFBIG);
         }
         Change change = new Change(calls.now(), file);
+        if (calls.replayedStep() == null && file.maxExtents + mostNewExtents(file, size) > MAX_DEFERRED_EXTENTS) {
+            if (file.countedGeneration != file.generation) {
+                throw new TreeCache.Missing(waiter -> cache.countExtents(waiter, file));
+            }
+            change.isTentative = true;
+        }
         change.bytes =
                 Math.max(0, size - file.file().getSize()) * (1 + file.file().getOtherNames());
         change.step.getWriteBuilder().setFileId(file.id).getFieldsBuilder().setModified(change.time);
         return change;
     }
 
+    /** A change splits an extent and adds one, and perhaps holes. The further extents of long writes can be compacted. */
+    private static int mostNewExtents(Node file, long size) {
+        return 2 + (int) (Math.max(0, size - file.file().getSize()) / ExtentLists.MAX_HOLE_BYTES);
+    }
+
+    /** The effect of a tentative record comes with its commit. */
+    private static void noteUnsent(Node file, long from, long to, LogRecord record) {
+        if (!record.header.isTentative()) {
+            file.unsent.put(from, to, record);
+        }
+    }
+
     /** The count of blocks is an estimate until the file is loaded again. It is never 0 for a file with bytes: tar would skip those. */
     private void changeBytes(Node file, Change change, long size, long moreAllocated) {
         cache.noteChangedBytes(file);
+        file.maxExtents += mostNewExtents(file, size);
         file.change(change.time, next -> {
             next.setSize(size).setAllocatedBytes(Math.min(size, next.getAllocatedBytes() + moreAllocated));
             next.setPosix(next.getPosix().toBuilder().setModified(change.time));
@@ -72,7 +98,7 @@ final class DeferredWrites {
     }
 
     /** Applies a call that has no bytes. With {@code dropsPrivileges}, it also clears setuid and setgid, unless it sets the mode. */
-    Node change(Caller caller, WriteCall call, boolean dropsPrivileges, boolean isRepeatable) {
+    Node change(@Nullable Caller caller, WriteCall call, boolean dropsPrivileges, boolean isRepeatable) {
         Node file = cache.existing(call.getFileId());
         file.checkChangeable();
         long formerSize = file.file().getSize();
@@ -90,7 +116,7 @@ final class DeferredWrites {
         change.isRepeatable = isRepeatable;
         calls.log(caller, change, (record, outcome) -> {
             if (call.hasTruncateTo()) {
-                file.unsent.put(Math.min(formerSize, call.getTruncateTo()), Long.MAX_VALUE, record);
+                noteUnsent(file, Math.min(formerSize, call.getTruncateTo()), Long.MAX_VALUE, record);
                 changeBytes(file, change, call.getTruncateTo(), 0);
             }
             file.change(change.time, next -> next.setPosix(changed));
@@ -136,7 +162,7 @@ final class DeferredWrites {
         return attributes;
     }
 
-    void grow(Caller caller, long fileId, long size) {
+    void grow(@Nullable Caller caller, long fileId, long size) {
         if (Long.compareUnsigned(size, cache.existing(fileId).file().getSize()) > 0) {
             change(
                     caller,
@@ -146,7 +172,7 @@ final class DeferredWrites {
         }
     }
 
-    void punchHole(Caller caller, long fileId, long offset, long wanted) {
+    void punchHole(@Nullable Caller caller, long fileId, long offset, long wanted) {
         Node file = cache.existing(fileId);
         long size = file.file().getSize();
         long length = Math.min(wanted, size - offset);
@@ -163,14 +189,14 @@ final class DeferredWrites {
             // The hole may have been one already.
             long left = length == size ? 0 : Math.max(allocated - length, Math.min(allocated, 1));
             calls.log(caller, change, (record, outcome) -> {
-                file.unsent.put(offset, offset + length, record);
+                noteUnsent(file, offset, offset + length, record);
                 changeBytes(file, change, size, left - allocated);
             });
         }
     }
 
     /** Returns how many bytes the target now shares with the source. */
-    long copy(Caller caller, CopyCall.Builder call) {
+    long copy(@Nullable Caller caller, CopyCall.Builder call) {
         Node target = cache.existing(call.getToFileId());
         long available = cache.existing(call.getFromFileId()).file().getSize() - call.getFromOffset();
         if (call.getFromOffset() < 0 || call.getToOffset() < 0 || call.getLength() < 0) {

@@ -1,6 +1,9 @@
 package io.moorage.mount.exclusive;
 
+import com.google.protobuf.ByteString;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.MountResponse;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.LongConsumer;
@@ -22,6 +25,10 @@ final class DirectoryNames {
 
         boolean exists() {
             return id != 0;
+        }
+
+        void addTo(MountResponse.Builder page, String name) {
+            page.addFilesBuilder().setName(name).getPosixBuilder().setFileId(id).setMode(type);
         }
     }
 
@@ -92,6 +99,29 @@ final class DirectoryNames {
             listedUpTo = page.getHidesKeys() || page.getNext().isEmpty() ? null : page.getNext();
             isComplete |= !page.getHidesKeys() && page.getNext().isEmpty();
         }
+    }
+
+    /**
+     * Returns a page of the cluster with the changes of the records after a number. A new name goes to the page that has its place in the
+     * order of keys, so a listing shows it once, whenever its record is committed.
+     */
+    MountResponse withChanges(MountResponse page, String after, long committed) {
+        MountResponse.Builder changed = page.toBuilder().clearFiles();
+        page.getFilesList().stream()
+                .filter(file -> names.getOrDefault(file.getName(), Name.ABSENT).changedBy <= committed)
+                .forEach(changed::addFiles);
+        Comparator<ByteString> order = ByteString.unsignedLexicographicalComparator();
+        ByteString first = ByteString.copyFromUtf8(after);
+        names.forEach((name, value) -> {
+            if (value.changedBy > committed && value.exists()) {
+                ByteString key = ByteString.copyFromUtf8(value.type == FileModes.DIRECTORY ? name + "/" : name);
+                if (order.compare(key, first) > 0
+                        && (page.getNext().isEmpty() || order.compare(key, page.getNextBytes()) <= 0)) {
+                    value.addTo(changed, name);
+                }
+            }
+        });
+        return changed.build();
     }
 
     /** Forgets the names that the cluster has as they are here. */

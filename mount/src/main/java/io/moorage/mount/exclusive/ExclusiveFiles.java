@@ -22,7 +22,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +56,7 @@ public final class ExclusiveFiles implements MountedTree {
     private final DeferredWrites writes;
     private final ExclusiveReads reads;
     private final Listings listings;
-    private final AtomicBoolean isReleasing = new AtomicBoolean();
+    private final KeptFiles kept;
     private volatile @Nullable Errno connectRefusal;
 
     /** Reads what an earlier daemon has left in the mount's directory. Calls nothing before the first {@link #tick}. */
@@ -73,6 +72,8 @@ public final class ExclusiveFiles implements MountedTree {
         writes = new DeferredWrites(cache, calls);
         reads = new ExclusiveReads(mount, sender, cache, calls);
         listings = new Listings(mount, reads);
+        kept = new KeptFiles(mount, sender, cache, calls, names, openFiles);
+        sender.setReplay(new LogReplay(mount, sender, cache, calls, names, writes));
         mount.budget().exclusiveMounts().incrementAndGet();
     }
 
@@ -82,9 +83,8 @@ public final class ExclusiveFiles implements MountedTree {
         synchronized (sender) {
             cache.makeRoom();
             openFiles.all().forEach(handle -> handle.readAhead().clearIfIdle());
-            if (openFiles.nextToRelease() != 0 && sender.isCurrent() && isReleasing.compareAndSet(false, true)) {
-                mount.budget().threads().execute(this::releaseClosedFiles);
-            }
+            cache.expireOutsideNames();
+            kept.tick();
         }
     }
 
@@ -124,9 +124,13 @@ public final class ExclusiveFiles implements MountedTree {
 
     @Override
     public Shown lookup(Waiter waiter, long directory, String name) {
-        return calls.read(
-                waiter,
-                () -> cache.requireChild(cache.directory(directory), name).show());
+        return calls.read(waiter, () -> {
+            Node file = cache.requireChild(cache.directory(directory), name);
+            if (waiter instanceof Caller caller) {
+                kept.lookedUp(caller, file);
+            }
+            return file.show();
+        });
     }
 
     @Override
@@ -159,7 +163,6 @@ public final class ExclusiveFiles implements MountedTree {
                 : calls.change(caller, () -> names.create(caller, call).show());
     }
 
-    /** If a former daemon has created a file without a name and not opened it, that empty file stays until the mount ends. */
     @Override
     public Created create(Caller caller, CreateCall.Builder call, Access access) {
         boolean wasDone = calls.wasDone(caller);
@@ -183,7 +186,10 @@ public final class ExclusiveFiles implements MountedTree {
     public Shown link(Caller caller, LinkCall.Builder call) {
         return calls.wasDone(caller)
                 ? stat(caller, call.getFileId(), false)
-                : calls.change(caller, () -> names.link(caller, call).show());
+                : kept.byPath(
+                        caller,
+                        () -> calls.change(
+                                caller, () -> names.link(caller, call).show()));
     }
 
     @Override
@@ -211,18 +217,25 @@ public final class ExclusiveFiles implements MountedTree {
     public Shown change(Caller caller, long handle, WriteCall.Builder call, boolean dropsPrivileges) {
         return calls.wasDone(caller)
                 ? stat(caller, call.getFileId(), false)
-                : calls.change(
+                : kept.byPath(
                         caller,
-                        () -> writes.change(caller, call.build(), dropsPrivileges, false)
-                                .show());
+                        () -> calls.change(
+                                caller,
+                                () -> writes.change(caller, call.build(), dropsPrivileges, false)
+                                        .show()));
     }
 
     @Override
     public Opened open(Caller caller, long fileId, Access access) {
-        return calls.read(
+        return kept.byPath(
                 caller,
-                () -> new Opened(
-                        openFiles.open(caller, cache.existing(fileId).id).number(), true));
+                () -> calls.read(
+                        caller,
+                        () -> new Opened(
+                                openFiles
+                                        .open(caller, cache.existing(fileId).id)
+                                        .number(),
+                                true)));
     }
 
     private ExclusiveHandles.Handle handle(long number) {
@@ -254,7 +267,7 @@ public final class ExclusiveFiles implements MountedTree {
     public void spool(Caller caller, long handle, long offset, ByteBuffer data, boolean append, boolean ofMapping) {
         synchronized (sender) {
             long fileId = openFiles.get(handle).fileId();
-            if (!calls.tryChange(() -> writes.write(caller, fileId, offset, data))) {
+            if (!calls.tryChange(() -> writes.write(caller, fileId, offset, data.remaining(), data))) {
                 parked.park(caller.id(), offset, data);
                 caller.mark();
             }
@@ -289,7 +302,9 @@ public final class ExclusiveFiles implements MountedTree {
         try {
             calls.run(
                     caller,
-                    () -> parked.resume(caller.id(), (offset, data) -> writes.write(caller, fileId, offset, data)));
+                    () -> parked.resume(
+                            caller.id(),
+                            (offset, data) -> writes.write(caller, fileId, offset, data.remaining(), data)));
         } catch (RuntimeException e) {
             synchronized (sender) {
                 parked.delete(caller.id());
@@ -347,41 +362,7 @@ public final class ExclusiveFiles implements MountedTree {
 
     @Override
     public void release(long number) {
-        synchronized (sender) {
-            ExclusiveHandles.Handle handle = openFiles.find(number);
-            if (handle != null) {
-                openFiles.close(handle);
-                if (openFiles.nextToRelease() == handle.fileId()
-                        && sender.problem().isEmpty()) {
-                    calls.tryChange(() -> names.release(handle.fileId()));
-                }
-            }
-        }
-    }
-
-    /** Frees the unlinked files that {@link #release} could not free without a wait. */
-    private void releaseClosedFiles() {
-        long fileId = 0;
-        try {
-            while ((fileId = nextToRelease()) != 0) {
-                long next = fileId;
-                calls.run(mount.background(), () -> names.release(next));
-            }
-        } catch (Errno e) {
-            if (e.number() == Errno.ESTALE) {
-                synchronized (sender) {
-                    openFiles.stopKeeping(fileId);
-                }
-            }
-        } finally {
-            isReleasing.set(false);
-        }
-    }
-
-    private long nextToRelease() {
-        synchronized (sender) {
-            return openFiles.nextToRelease();
-        }
+        kept.close(number);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.moorage.mount.files.MountContext;
 import io.moorage.mount.files.MountedTree;
 import io.moorage.mount.files.ReadAhead;
 import io.moorage.mount.linux.Errno;
+import io.moorage.mount.state.MountCounters.Value;
 import io.moorage.mount.state.SlotFile;
 import io.moorage.protocol.StoreLimits;
 import java.io.IOException;
@@ -50,12 +51,20 @@ final class ExclusiveHandles {
     ExclusiveHandles(MountContext mount) throws IOException {
         this.budget = mount.budget();
         this.slots = new SlotFile(mount.directory().resolve("open-files"), 3 * Long.BYTES, CAPACITY);
+        // Before the kernel has connected, all slots are those of a dead mount.
+        boolean isConnected = mount.counters().get(Value.KERNEL_MINOR) != 0;
         for (int slot : slots.usedSlots()) {
             kept.add(slots.get(slot, FILE_ID));
-            if (slots.get(slot, IS_CLOSED) == 0) {
+            if (isConnected && slots.get(slot, IS_CLOSED) == 0) {
                 load(slot);
             } else {
-                closed.put(slots.get(slot, FILE_ID), slot);
+                slots.put(slot, IS_CLOSED, 1);
+            }
+        }
+        for (int slot : slots.usedSlots()) {
+            long fileId = slots.get(slot, FILE_ID);
+            if (slots.get(slot, IS_CLOSED) != 0 && (isOpen(fileId) || closed.putIfAbsent(fileId, slot) != null)) {
+                slots.free(slot);
             }
         }
     }
@@ -70,9 +79,13 @@ final class ExclusiveHandles {
     }
 
     void requireRoom() {
-        if (slots.isFull() || !budget.hasRoomForOpenFile()) {
+        if (!hasRoom()) {
             throw new Errno(Errno.ENFILE);
         }
+    }
+
+    boolean hasRoom() {
+        return !slots.isFull() && budget.hasRoomForOpenFile();
     }
 
     /** Returns the handle of a call, which a former daemon may have opened. */
@@ -81,13 +94,40 @@ final class ExclusiveHandles {
         if (earlier != null) {
             return earlier;
         }
+        return open(caller.id(), fileId, false);
+    }
+
+    /** Opens a file for this daemon alone: the next one takes the handle for closed. */
+    Handle pin(long number, long fileId) {
+        return open(number, fileId, true);
+    }
+
+    private Handle open(long number, long fileId, boolean isStoredAsClosed) {
+        int slot = store(number, fileId, isStoredAsClosed);
+        freeClosedSlot(fileId);
+        return load(slot);
+    }
+
+    private int store(long number, long fileId, boolean isClosed) {
         requireRoom();
         int slot = slots.allocate();
         slots.put(slot, FILE_ID, fileId);
-        slots.put(slot, IS_CLOSED, 0);
-        slots.publish(slot, caller.id());
+        slots.put(slot, IS_CLOSED, isClosed ? 1 : 0);
+        slots.publish(slot, number);
+        return slot;
+    }
+
+    /** Keeps a file without a name from before its creation on, so that the next daemon releases it if this one never opens it. */
+    void keepNew(long number, long fileId, Runnable creation) {
         freeClosedSlot(fileId);
-        return load(slot);
+        closed.put(fileId, store(number, fileId, true));
+        kept.add(fileId);
+        try {
+            creation.run();
+        } catch (RuntimeException e) {
+            stopKeeping(fileId);
+            throw e;
+        }
     }
 
     @Nullable

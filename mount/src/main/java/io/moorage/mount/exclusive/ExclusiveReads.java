@@ -1,5 +1,7 @@
 package io.moorage.mount.exclusive;
 
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
 import io.moorage.mount.budget.BufferPool;
 import io.moorage.mount.files.Listings;
 import io.moorage.mount.files.MountContext;
@@ -7,6 +9,7 @@ import io.moorage.mount.files.MountedTree.Shown;
 import io.moorage.mount.files.ReadAhead;
 import io.moorage.mount.files.Segment;
 import io.moorage.mount.files.Stat;
+import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
@@ -17,6 +20,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Reads bytes and directories for an exclusive mount. Thread-safe.
  *
  * <p>A range comes from the log if all of it is unsent, and from the cluster if none of it is. Otherwise the log is committed first. The
- * same holds for a directory, unless the cache has all its names.
+ * same holds for a directory, unless the cache has all its names. While the cluster refuses the log, its answers are merged with the log.
  */
 @NullMarked
 final class ExclusiveReads implements Listings.Source {
@@ -37,8 +41,13 @@ final class ExclusiveReads implements Listings.Source {
      *
      * @param unsent all of them, if the log had them
      * @param cleanSize the size of the file; 0 if it has unsent bytes
+     * @param mergesAfter the last committed record, if the cluster lacks later ones in the range; else -1
      */
-    private record Plan(int length, @Nullable ByteBuffer unsent, long generation, long version, long cleanSize) {}
+    private record Plan(
+            int length, @Nullable ByteBuffer unsent, long generation, long version, long cleanSize, long mergesAfter) {}
+
+    /** A page from the cache; or else the last committed record, if the directory has later ones. */
+    private record PagePlan(@Nullable MountResponse cached, long mergesAfter) {}
 
     private final MountContext mount;
     private final LogSender sender;
@@ -56,6 +65,14 @@ final class ExclusiveReads implements Listings.Source {
 
     void read(
             Waiter waiter, ExclusiveHandles.Handle handle, long offset, int length, Consumer<List<ByteBuffer>> reply) {
+        while (!tryRead(waiter, handle, offset, length, reply)) {
+            waiter.check();
+        }
+    }
+
+    /** Returns false if a commit has come between the cluster's answer and the log. */
+    private boolean tryRead(
+            Waiter waiter, ExclusiveHandles.Handle handle, long offset, int length, Consumer<List<ByteBuffer>> reply) {
         long fileId = handle.fileId();
         Plan plan = calls.read(waiter, () -> plan(waiter, cache.existing(fileId), offset, length));
         if (plan.unsent != null) {
@@ -66,9 +83,11 @@ final class ExclusiveReads implements Listings.Source {
             }
         } else if (plan.length == 0) {
             reply.accept(List.of());
-        } else if (!handle.readAhead().read(waiter, sourceOf(fileId, plan), offset, plan.length, reply)) {
-            fetch(waiter, fileId, offset, plan, reply);
+        } else if (plan.mergesAfter >= 0
+                || !handle.readAhead().read(waiter, sourceOf(fileId, plan), offset, plan.length, reply)) {
+            return fetch(waiter, fileId, offset, plan, reply);
         }
+        return true;
     }
 
     private Plan plan(Waiter waiter, Node file, long offset, int wanted) {
@@ -77,11 +96,16 @@ final class ExclusiveReads implements Listings.Source {
         int length = (int) Math.max(0, Math.min(wanted, size - offset));
         long unsent = length == 0 ? 0 : file.unsent.count(offset, offset + length);
         if (unsent == 0) {
-            return new Plan(length, null, file.generation, file.version, file.unsent.isEmpty() ? size : 0);
+            return new Plan(length, null, file.generation, file.version, file.unsent.isEmpty() ? size : 0, -1);
         }
         if (unsent < length) {
-            sender.drain(waiter, file.changedBy);
-            return new Plan(length, null, 0, 0, 0);
+            return new Plan(
+                    length,
+                    null,
+                    0,
+                    0,
+                    0,
+                    sender.tryDrain(waiter, file.changedBy) ? -1 : sender.log().committed());
         }
         ByteBuffer buffer = TreeCache.Missing.bufferOf(buffers);
         try {
@@ -90,11 +114,12 @@ final class ExclusiveReads implements Listings.Source {
             buffers.give(buffer);
             throw e;
         }
-        return new Plan(length, buffer, 0, 0, 0);
+        return new Plan(length, buffer, 0, 0, 0, -1);
     }
 
     /** The cluster has fewer bytes if an unsent write has left a hole before it. */
-    private void fetch(Waiter waiter, long fileId, long offset, Plan plan, Consumer<List<ByteBuffer>> reply) {
+    private boolean fetch(Waiter waiter, long fileId, long offset, Plan plan, Consumer<List<ByteBuffer>> reply) {
+        AtomicBoolean isAnswered = new AtomicBoolean();
         mount.client().call(waiter, request(fileId, offset, plan.length, plan.version), null, (response, body) -> {
             int length = observe(fileId, offset, plan, response);
             ByteBuffer buffer = buffers.take(waiter);
@@ -104,11 +129,26 @@ final class ExclusiveReads implements Listings.Source {
                     body.readSome(buffer);
                 }
                 UnsentRanges.putZeros(buffer.limit(plan.length), buffer.remaining());
-                reply.accept(List.of(buffer.flip().limit(length)));
+                if (plan.mergesAfter < 0 || merge(fileId, offset, plan, buffer)) {
+                    reply.accept(List.of(buffer.flip().limit(length)));
+                    isAnswered.set(true);
+                }
             } finally {
                 buffers.give(buffer);
             }
         });
+        return isAnswered.get();
+    }
+
+    private boolean merge(long fileId, long offset, Plan plan, ByteBuffer bytes) {
+        synchronized (sender) {
+            Node file = cache.peek(fileId);
+            if (file == null || sender.log().committed() != plan.mergesAfter) {
+                return false;
+            }
+            file.unsent.overlay(offset, offset + plan.length, bytes);
+            return true;
+        }
     }
 
     /** Learns the version of a file. Returns the length of a read, which a truncation may have overtaken. */
@@ -160,11 +200,19 @@ final class ExclusiveReads implements Listings.Source {
     }
 
     long seek(Waiter waiter, long fileId, long offset, boolean toHole) {
-        calls.read(waiter, () -> {
+        record Unsent(RangeSet<Long> written, long size) {}
+        Optional<Unsent> unsent = calls.read(waiter, () -> {
             Node file = cache.existing(fileId);
-            sender.drain(waiter, file.changedBy);
-            return file;
+            return sender.tryDrain(waiter, file.changedBy)
+                    ? Optional.empty()
+                    : Optional.of(new Unsent(file.unsent.written(), file.file().getSize()));
         });
+        return unsent.isEmpty()
+                ? seekInCluster(waiter, fileId, offset, toHole)
+                : seekWith(unsent.get().written, unsent.get().size, waiter, fileId, offset, toHole);
+    }
+
+    private long seekInCluster(Waiter waiter, long fileId, long offset, boolean toHole) {
         SeekCall.Builder call = SeekCall.newBuilder()
                 .setFile(TreeCache.refOf(fileId))
                 .setOffset(offset)
@@ -174,21 +222,65 @@ final class ExclusiveReads implements Listings.Source {
                 .getLength();
     }
 
+    /** Takes for data what the cluster or the log has written. lseek(2) allows that an unsent hole is reported as data. */
+    private long seekWith(RangeSet<Long> written, long size, Waiter waiter, long fileId, long offset, boolean toHole) {
+        if (offset < 0 || offset >= size) {
+            throw new Errno(Errno.ENXIO);
+        }
+        long found = offset;
+        do {
+            Range<Long> run = written.rangeContaining(found);
+            found = toHole && run != null ? run.upperEndpoint() : found;
+            try {
+                found = seekInCluster(waiter, fileId, found, toHole);
+            } catch (Errno e) {
+                // The cluster has a shorter file, or none yet.
+                if (e.number() != Errno.ENXIO && e.number() != Errno.ESTALE) {
+                    throw e;
+                }
+                found = toHole ? found : size;
+            }
+        } while (toHole && written.contains(found));
+        RangeSet<Long> ahead = written.subRangeSet(Range.atLeast(offset));
+        found = toHole || ahead.isEmpty() ? found : Math.min(found, ahead.span().lowerEndpoint());
+        if (!toHole && found >= size) {
+            throw new Errno(Errno.ENXIO);
+        }
+        return Math.min(found, size);
+    }
+
     /** A listing need not show what changes after its first page. */
     @Override
     public MountResponse page(Waiter waiter, long directoryId, String after) {
-        Optional<MountResponse> cached = calls.read(waiter, () -> {
-            Node directory = cache.node(directoryId);
-            if (directory.isGone) {
-                return Optional.of(MountResponse.getDefaultInstance());
+        while (true) {
+            PagePlan plan = calls.read(waiter, () -> planPage(waiter, cache.node(directoryId), after));
+            if (plan.cached != null) {
+                return plan.cached;
             }
-            if (after.isEmpty() && isWorthListingFromCache(directory)) {
-                return Optional.of(pageOf(directory));
+            MountResponse page = cache.list(waiter, directoryId, after, Listings.PAGE_ENTRIES);
+            if (plan.mergesAfter < 0) {
+                return page;
             }
-            sender.drain(waiter, after.isEmpty() ? directory.changedBy : 0);
-            return Optional.empty();
-        });
-        return cached.orElseGet(() -> cache.list(waiter, directoryId, after, Listings.PAGE_ENTRIES));
+            synchronized (sender) {
+                Node directory = cache.peek(directoryId);
+                if (directory != null && cache.hasChangesAfter(plan.mergesAfter)) {
+                    return directory.names.withChanges(page, after, plan.mergesAfter);
+                }
+            }
+        }
+    }
+
+    private PagePlan planPage(Waiter waiter, Node directory, String after) {
+        if (directory.isGone) {
+            return new PagePlan(MountResponse.getDefaultInstance(), -1);
+        }
+        if (after.isEmpty() && (directory.createdBy > sender.log().committed() || isWorthListingFromCache(directory))) {
+            return new PagePlan(pageOf(directory), -1);
+        }
+        boolean isCommitted = after.isEmpty()
+                ? sender.tryDrain(waiter, directory.changedBy)
+                : directory.changedBy <= sender.log().committed();
+        return new PagePlan(null, isCommitted ? -1 : sender.log().committed());
     }
 
     /** Programs look at the files that they have listed. One page brings the attributes of all that were evicted. */
@@ -204,11 +296,7 @@ final class ExclusiveReads implements Listings.Source {
         MountResponse.Builder page = MountResponse.newBuilder();
         new TreeMap<>(directory.names.all()).forEach((name, known) -> {
             if (known.exists()) {
-                page.addFilesBuilder()
-                        .setName(name)
-                        .getPosixBuilder()
-                        .setFileId(known.id())
-                        .setMode(known.type());
+                known.addTo(page, name);
             }
         });
         return page.build();

@@ -59,6 +59,10 @@ final class LogRecord {
         onCommit = onCommit.andThen(action);
     }
 
+    void forgetActions() {
+        onCommit = outcome -> {};
+    }
+
     void committed(MountResponse outcome) {
         onCommit.accept(outcome);
     }

@@ -25,6 +25,15 @@ final class Node {
     /** The last record that concerns the file or, for a directory, its names. The node stays cached until that is committed. */
     long changedBy;
 
+    /** The record that has created the file; 0 if it comes from the cluster. */
+    long createdBy;
+
+    /** At least as many as the file has extents. */
+    int maxExtents;
+
+    /** The {@link #generation} for which the cluster has counted {@link #maxExtents}. */
+    long countedGeneration;
+
     /** Changes with the bytes and the size. */
     long generation;
 
@@ -47,6 +56,7 @@ final class Node {
         this.id = described.getPosix().getFileId();
         this.file = described.toBuilder().clearKey().clearName().build();
         this.version = described.getVersion();
+        this.maxExtents = described.getExtents();
         this.names = new DirectoryNames(onResize);
         this.onResize = onResize;
     }

@@ -3,6 +3,8 @@ package io.moorage.mount.exclusive;
 import com.google.common.primitives.Longs;
 import io.moorage.mount.budget.BufferPool;
 import io.moorage.mount.files.MountContext;
+import io.moorage.mount.linux.Errno;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -13,6 +15,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -32,12 +35,14 @@ final class ParkedWrites {
 
     private final Path directory;
     private final BufferPool buffers;
+    private final Consumer<String> warnings;
     private final Set<Long> requestIds = new HashSet<>();
 
     /** The last argument is the call whose write the former daemon has logged last. */
     ParkedWrites(MountContext mount, long loggedRequestId) throws IOException {
         this.directory = Files.createDirectories(mount.directory().resolve("parked"));
         this.buffers = mount.budget().replies();
+        this.warnings = mount.warnings();
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 Long id = Longs.tryParse(file.getFileName().toString());
@@ -69,9 +74,18 @@ final class ParkedWrites {
             }
             Files.move(partial, pathOf(requestId), StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            partial.toFile().delete();
+            Errno full = diskFull(directory, e);
+            warnings.accept(full.reason());
+            throw full;
         }
         requestIds.add(requestId);
+    }
+
+    /** Returns the error for a failed write to the state directory. Java does not tell its errno. */
+    static Errno diskFull(Path directory, IOException cause) {
+        return new Errno(
+                Errno.ENOSPC, "cannot write to " + directory + ": " + Reasons.of(cause) + "; make room on that disk");
     }
 
     /** Passes a write on, and deletes it unless that fails. */

@@ -3,7 +3,6 @@ package io.moorage.mount.exclusive;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import com.google.protobuf.TextFormat;
-import io.moorage.mount.state.MountCounters;
 import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Files;
@@ -20,27 +19,11 @@ import org.slf4j.LoggerFactory;
  * writers may have changed the files since. Only the 20 newest logs stay.
  */
 @NullMarked
-public final class RefusedLogs {
+final class RefusedLogs {
     private static final Logger LOG = LoggerFactory.getLogger(RefusedLogs.class);
     private static final int MAX_LOGS = 20;
 
     private RefusedLogs() {}
-
-    /** Keeps the log of a mount that has died with its machine, if it has one with records. */
-    public static void keepOfDeadMount(Path mountDirectory) {
-        if (!Files.isDirectory(mountDirectory.resolve(ChangeLog.DIRECTORY))) {
-            return;
-        }
-        try (ChangeLog log = new ChangeLog(mountDirectory, new MountCounters(mountDirectory), 0)) {
-            long count = log.unconfirmed();
-            if (count > 0) {
-                String fate = keep(mountDirectory, log, "the mount has died with its holder and its daemon");
-                LOG.warn("{} changes of a dead exclusive mount may not have reached the cluster, and {}", count, fate);
-            }
-        } catch (IOException e) {
-            LOG.error("Cannot read the log in {}", mountDirectory, e);
-        }
-    }
 
     /** Moves and closes a log, unless a former daemon has kept it. Returns the end of a sentence about its changes. */
     static String keep(Path mountDirectory, ChangeLog log, String reason) {

@@ -15,7 +15,9 @@ import io.moorage.protocol.v1.StatCall;
 import java.nio.ByteBuffer;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.NullMarked;
@@ -24,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The files and names that an exclusive mount knows, within its share of 24 MiB. Guarded by the mount's lock, except {@link #list}.
  *
- * <p>Nothing expires, because the lease excludes other writers. Whatever an uncommitted record has touched stays here. So the cluster is right about all
+ * <p>The lease excludes other writers, so only a file with a hard link outside the directory expires. Whatever an uncommitted record has touched stays here. So the cluster is right about all
  * that is missing, and an answer of the cluster never replaces what is cached. One race remains: while an answer is on its way, its file may
  * be loaded by another call, changed, committed and evicted. Hence an answer is dropped if a change that it may lack was evicted.
  */
@@ -34,6 +36,8 @@ final class TreeCache {
 
     /** A call needs a few nodes at once, and must not lose one while it loads the next. */
     private static final int YOUNGEST_NODES = 16;
+
+    private static final long OUTSIDE_NAME_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** A call needs something that takes a wait. It must let go of the lock, run {@link #load}, and begin again. */
     static final class Missing extends RuntimeException {
@@ -63,6 +67,9 @@ final class TreeCache {
     private final LogSender sender;
     /** The least recently used one is first. */
     private final Map<Long, Node> nodes = new LinkedHashMap<>(16, 0.75f, true);
+
+    /** When the files that have a name outside were loaded, by their ids; the oldest is first. */
+    private final Map<Long, Long> withNameOutside = new LinkedHashMap<>();
 
     private final LongConsumer onResize = this::resize;
     private long heapBytes;
@@ -161,6 +168,9 @@ final class TreeCache {
         node.keyBytes = keyBytes;
         node.keyEpoch = keyEpoch;
         nodes.put(node.id, node);
+        if (file.getHasNameOutside()) {
+            withNameOutside.put(node.id, mount.clock().nanos());
+        }
         heapBytes += node.heapBytes();
         return node;
     }
@@ -176,6 +186,49 @@ final class TreeCache {
         evicted(node);
     }
 
+    /** Forgets the files whose names outside the directory other writers may have deleted by now. */
+    void expireOutsideNames() {
+        long now = mount.clock().nanos();
+        List<Long> expired = withNameOutside.entrySet().stream()
+                .takeWhile(loaded -> now - loaded.getValue() > OUTSIDE_NAME_NANOS)
+                .map(Map.Entry::getKey)
+                .toList();
+        for (long id : expired) {
+            Node node = nodes.get(id);
+            if (node != null && node.changedBy <= sender.log().committed()) {
+                forget(node);
+            }
+        }
+    }
+
+    /** For a daemon that has answered no call yet. */
+    void clear() {
+        nodes.clear();
+        withNameOutside.clear();
+        heapBytes = 0;
+    }
+
+    /** Commits the changes of a file, and asks the cluster how many extents it has. The caller must not hold the lock. */
+    void countExtents(Waiter waiter, Node file) {
+        long counted;
+        synchronized (sender) {
+            counted = file.generation;
+            sender.drain(waiter, file.changedBy);
+        }
+        int extents = describe(waiter, file.id).getExtents();
+        synchronized (sender) {
+            if (file.generation == counted) {
+                file.maxExtents = extents;
+                file.countedGeneration = counted;
+            }
+        }
+    }
+
+    /** Whether the cache still has the effects of all records after this one. */
+    boolean hasChangesAfter(long sequence) {
+        return evictedThrough <= sequence;
+    }
+
     /** As {@link #forget}, for the names of a directory. */
     void forgetNames(Node directory) {
         long committed = sender.log().committed();
@@ -184,6 +237,7 @@ final class TreeCache {
     }
 
     private void evicted(Node node) {
+        withNameOutside.remove(node.id);
         heapBytes -= node.heapBytes();
         evictedThrough = Math.max(evictedThrough, node.changedBy);
     }
@@ -211,12 +265,16 @@ final class TreeCache {
         return heapBytes <= capacity;
     }
 
-    private void stat(Waiter waiter, long id) {
-        Moment asked = now();
+    private MountedFile describe(Waiter waiter, long id) {
         StatCall.Builder call = StatCall.newBuilder().setFile(refOf(id));
-        MountedFile file = mount.client()
+        return mount.client()
                 .call(waiter, MountRequest.newBuilder().setStat(call))
                 .getFile();
+    }
+
+    private void stat(Waiter waiter, long id) {
+        Moment asked = now();
+        MountedFile file = describe(waiter, id);
         synchronized (sender) {
             if (isValid(asked)) {
                 learn(file, asked);
@@ -277,7 +335,7 @@ final class TreeCache {
     }
 
     private boolean isValid(Moment asked) {
-        return evictedThrough <= asked.committed;
+        return hasChangesAfter(asked.committed);
     }
 
     private DirectoryNames.Name learn(MountedFile file, Moment asked) {

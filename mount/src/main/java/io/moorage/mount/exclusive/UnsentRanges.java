@@ -2,7 +2,9 @@ package io.moorage.mount.exclusive;
 
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeMap;
+import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeMap;
+import com.google.common.collect.TreeRangeSet;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
@@ -64,6 +66,25 @@ final class UnsentRanges {
                 putZeros(target, length);
             }
         });
+    }
+
+    /** Puts the unsent bytes of a range over those of the cluster, which a buffer has from its start on. */
+    void overlay(long from, long to, ByteBuffer bytes) {
+        for (Range<Long> part : within(from, to).keySet()) {
+            read(part.lowerEndpoint(), part.upperEndpoint(), bytes.duplicate().position((int)
+                    (part.lowerEndpoint() - from)));
+        }
+    }
+
+    /** Returns the ranges that unsent writes have filled with bytes. */
+    RangeSet<Long> written() {
+        RangeSet<Long> written = TreeRangeSet.create();
+        within(0, Long.MAX_VALUE).forEach((part, record) -> {
+            if (record.dataBytes > 0) {
+                written.add(part);
+            }
+        });
+        return written;
     }
 
     static void putZeros(ByteBuffer target, int count) {

@@ -11,6 +11,9 @@ public interface Caller extends Waiter {
     /** Unique within the mount. */
     long id();
 
+    /** The id of the calling thread; 0 if it is not in the namespace of the process that has mounted. */
+    int pid();
+
     /** Whether an earlier daemon may have begun the call. */
     boolean isResent();
 

@@ -145,6 +145,6 @@ public interface MountedTree extends Closeable {
     /** Returns why changes fail although the cluster answers; empty if they do not. */
     String problem();
 
-    /** For a mount that has ended: waits until all accepted changes are committed or refused. */
+    /** Waits until all accepted changes are committed or refused. */
     void drain(Waiter waiter);
 }

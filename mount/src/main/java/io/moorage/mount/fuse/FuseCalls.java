@@ -5,6 +5,7 @@ import io.moorage.mount.files.MountContext;
 import io.moorage.mount.files.MountedTree;
 import io.moorage.mount.files.Stat;
 import io.moorage.mount.linux.Errno;
+import io.moorage.mount.remote.Waiter;
 import io.moorage.mount.state.MountCounters.Value;
 import io.moorage.protocol.v1.CopyCall;
 import io.moorage.protocol.v1.CreateCall;
@@ -163,6 +164,7 @@ final class FuseCalls {
             case Opcode.SETLKW -> files.setLock(request, request.longAt(0), lockOf(request), true);
             case Opcode.FALLOCATE -> allocate(request);
             case Opcode.RELEASEDIR -> files.listings().forget(request.longAt(0));
+            case Opcode.SYNCFS -> syncFileSystem(request);
             case Opcode.FSYNCDIR -> files.syncDirectory(request);
             case Opcode.RELEASE, Opcode.DESTROY -> {}
             case Opcode.IOCTL -> throw new Errno(Errno.ENOTTY);
@@ -170,7 +172,24 @@ final class FuseCalls {
         }
     }
 
+    /** sync(2) waits for all file systems of the machine, so this wait ends without a signal. */
+    private void syncFileSystem(FuseRequest request) {
+        request.willBlock();
+        try {
+            files.drain(Waiter.until(mount.clock(), () -> request.hasGivenUp() || request.hasWaitedInVain()));
+        } catch (Errno e) {
+            throw new Errno(Errno.EIO, e.reason());
+        }
+        if (!files.problem().isEmpty()) {
+            files.syncDirectory(request);
+        }
+    }
+
+    /** The space of an exclusive mount includes its unsent changes. So umount(8), which calls statfs first, waits for them. */
     private MountInfo describe(FuseRequest request) {
+        if (mount.settings().isExclusive()) {
+            files.drain(request);
+        }
         return mount.client()
                 .call(request, MountRequest.newBuilder().setDescribe(DescribeCall.getDefaultInstance()))
                 .getInfo();

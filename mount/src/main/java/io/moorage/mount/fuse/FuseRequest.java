@@ -6,6 +6,7 @@ import io.moorage.mount.files.Caller;
 import io.moorage.mount.files.MountContext;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.linux.FuseConnection;
+import io.moorage.mount.linux.PendingSignals;
 import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.MountClock;
@@ -21,6 +22,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The kernel reports every signal, also those that programs handle all the time, such as SIGCHLD. Few programs expect EINTR from a
  * file. So a signal ends a request only when the cluster has been away for 10 s, longer than a failover takes.
+ *
+ * <p>An exclusive mount stands in for a local disk, and a database aborts if fsync gives EINTR. There, only a signal that kills the process
+ * ends a write or an fsync; SIGINT and SIGTERM also end other calls. The CSI driver's daemon sees no other process, and its plugin releases
+ * a mount whose users were killed.
  */
 @NullMarked
 final class FuseRequest implements Caller {
@@ -41,6 +46,7 @@ final class FuseRequest implements Caller {
     private final FuseConnection device;
     private final MountClient client;
     private final MountClock clock;
+    private final boolean isExclusive;
     private final long receivedAt;
     private volatile String awaited = "a thread";
     private boolean reportedAsSlow;
@@ -58,6 +64,7 @@ final class FuseRequest implements Caller {
         this.device = device;
         this.client = mount.client();
         this.clock = mount.clock();
+        this.isExclusive = mount.settings().isExclusive();
         this.receivedAt = clock.nanos();
     }
 
@@ -78,8 +85,8 @@ final class FuseRequest implements Caller {
         return bytes.getLong(16);
     }
 
-    /** 0 if the process is not in the namespace of the one that has mounted. */
-    int pid() {
+    @Override
+    public int pid() {
         return bytes.getInt(32);
     }
 
@@ -231,10 +238,20 @@ final class FuseRequest implements Caller {
         if (!signalled || abandoned) {
             return abandoned;
         }
+        return hasWaitedInVain() && (!isExclusive || pid() == 0 || (PendingSignals.of(pid()) & endingSignals()) != 0);
+    }
+
+    /** Whether the cluster has been away for longer than a failover takes, or the request has waited for a minute. */
+    boolean hasWaitedInVain() {
         long now = clock.nanos();
         return client.failingFor().compareTo(PATIENCE) > 0
                 || now - Math.max(receivedAt, client.lastProgress()) > PATIENCE.toNanos()
                 || now - receivedAt > MAX_PATIENCE.toNanos();
+    }
+
+    private long endingSignals() {
+        boolean needsKill = opcode() == Opcode.WRITE || opcode() == Opcode.FSYNC || opcode() == Opcode.FSYNCDIR;
+        return PendingSignals.KILL | (needsKill ? 0 : PendingSignals.STOP_REQUESTS);
     }
 
     /** Notes that the handling thread counts as a worker, and what it must do before it first blocks. */

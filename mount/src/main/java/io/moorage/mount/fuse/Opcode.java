@@ -49,6 +49,7 @@ final class Opcode {
     static final int RENAME2 = 45;
     static final int LSEEK = 46;
     static final int COPY_FILE_RANGE = 47;
+    static final int SYNCFS = 50;
     static final int TMPFILE = 51;
 
     private static final Map<Integer, String> NAMES =

@@ -50,6 +50,9 @@ public final class ServedMount {
     private volatile MountSettings settings;
     private volatile boolean ended;
 
+    /** What a shared mount could not send after its end. */
+    private volatile long bytesLostAtEnd;
+
     /**
      * Reads the state that an earlier daemon has left in a directory, if any.
      *
@@ -123,9 +126,33 @@ public final class ServedMount {
                 mount.facts().readOnlyReason());
     }
 
-    /** Returns what has become of the changes that an exclusive mount could not commit; empty if there are none. */
+    /** Returns what has become of the changes that the mount could not commit, and of which no program knows; empty if there are none. */
     public String loss() {
-        return files instanceof ExclusiveFiles exclusive ? exclusive.loss() : "";
+        if (files instanceof ExclusiveFiles exclusive) {
+            return exclusive.loss();
+        }
+        return bytesLostAtEnd == 0
+                ? ""
+                : "the mount has ended before the cluster took " + bytesLostAtEnd + " bytes of its open files";
+    }
+
+    /** Whether the kernel has the mount under this MAJOR:MINOR. It gives the numbers of an unmounted one to the next. */
+    public boolean isConnectedAs(String number) {
+        return mount.facts().device().equals(number) && !device.descriptor().isDisconnected();
+    }
+
+    /** Waits until the changes so far are committed. Returns why they are not; empty if they are. */
+    public String drain(Waiter waiter) {
+        try {
+            files.drain(waiter);
+            return files.unsentBytes() > 0 ? files.problem() : loss();
+        } catch (Errno e) {
+            String problem = mount.client().problem();
+            return files.unsentBytes() == 0
+                    ? loss()
+                    : files.unsentBytes() + " bytes wait for the cluster"
+                            + (problem.isEmpty() ? "" : " (" + problem + ")");
+        }
     }
 
     /** Must be called a few times a second. Never waits for the cluster. */
@@ -152,11 +179,16 @@ public final class ServedMount {
     }
 
     private void finish() {
+        long lostBefore = files.lostBytes();
         try {
             files.drain(mount.background());
             mount.lease().close(mount.background().atMost(CLOSE_TIMEOUT));
         } catch (Errno e) {
             LOG.info("The session of {} was not closed, and will expire: {}", settings.path(), e.reason());
+        }
+        bytesLostAtEnd = files.unsentBytes() + files.lostBytes() - lostBefore;
+        if (bytesLostAtEnd > 0 && !settings.isExclusive()) {
+            mount.warnings().accept(loss());
         }
         ended = true;
         transport.tick();

@@ -5,16 +5,20 @@ import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.state.MountCounters;
 import io.moorage.mount.state.MountCounters.Value;
 import io.moorage.protocol.v1.CloseSessionCall;
+import io.moorage.protocol.v1.DescribeCall;
 import io.moorage.protocol.v1.LogProgress;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.RenewSessionCall;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -22,13 +26,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The session of a mount, and the changes that are sent under it. Thread-safe.
  *
- * <p>The first change opens it. It ends in the cluster 90 s after its last renewal, which frees its locks and its unlinked files. Changes
- * under it then fail with EIO, and later ones open a new session. An exclusive mount has one session for its whole life.
+ * <p>The first change opens it. It runs out 90 s after its last renewal. The next renewal revives it, unless another writer has used the
+ * directory or a lock meanwhile. Then it is lost with its locks and its unlinked files: changes under it fail with EIO, and later ones open a
+ * new session. An exclusive mount has one session for its whole life.
  */
 @NullMarked
 public final class MountLease {
     private static final int TTL_MS = 90_000;
     private static final Duration RENEWAL_INTERVAL = Duration.ofSeconds(10);
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(3);
+
+    /** If the time of day gains this much on the monotonic clock between two ticks, the machine has slept. */
+    private static final Duration MIN_SLEEP = Duration.ofSeconds(2);
 
     /** A group forgets its least recent clients. It is taken to remember a lane for this long after its introduction. */
     private static final Duration LANE_MEMORY = Duration.ofMinutes(1);
@@ -48,6 +57,12 @@ public final class MountLease {
     private volatile long confirmedAt;
 
     private long losses;
+    private volatile @Nullable Errno refusal;
+
+    private final AtomicLong sleptNanos = new AtomicLong();
+
+    /** The time of day less the monotonic clock, at the last tick. */
+    private Duration clockOffset;
 
     public MountLease(
             MountClient client, MountClock clock, ChangeIds ids, MountCounters counters, Consumer<String> warnings) {
@@ -55,9 +70,19 @@ public final class MountLease {
         this.clock = clock;
         this.confirmedAt = clock.nanos();
         this.renewedAt = confirmedAt - RENEWAL_INTERVAL.toNanos();
+        this.clockOffset = clockOffset(clock);
         this.ids = ids;
         this.counters = counters;
         this.warnings = warnings;
+    }
+
+    private static Duration clockOffset(MountClock clock) {
+        return Duration.between(Instant.EPOCH, clock.now()).minusNanos(clock.nanos());
+    }
+
+    /** Returns a monotonic time that, like the lease, also passes while the machine sleeps. */
+    private long nanos() {
+        return clock.nanos() + sleptNanos.get();
     }
 
     /** Sets what runs when a session is lost, before any thread can see its successor. It must not block. */
@@ -72,8 +97,29 @@ public final class MountLease {
 
     /** Returns how long the session lasts without another renewal; NaN if there is none. */
     public double remainingSeconds() {
-        long leftMs = TTL_MS - TimeUnit.NANOSECONDS.toMillis(clock.nanos() - confirmedAt);
+        long leftMs = TTL_MS - TimeUnit.NANOSECONDS.toMillis(nanos() - confirmedAt);
         return current() == 0 ? Double.NaN : Math.max(0, leftMs) / 1000.0;
+    }
+
+    /** Returns why the cluster has refused the last renewal, as for a lost grant or a deleted volume; null if it has not. */
+    public @Nullable Errno refusal() {
+        return refusal;
+    }
+
+    /** Asks for the state of a session, which needs only the right to read. A former release reports neither its end nor its progress. */
+    public static MountResponse describe(MountClient client, Waiter waiter, long session) {
+        return client.call(
+                waiter, MountRequest.newBuilder().setSession(session).setDescribe(DescribeCall.getDefaultInstance()));
+    }
+
+    /** Returns the progress of an exclusive session without changing anything; empty if the cluster does not tell. */
+    public Optional<LogProgress> askForProgress(Waiter waiter) {
+        long session = current();
+        MountResponse response = describe(client, waiter, session);
+        if (response.getInfo().getHasLostSession()) {
+            lose(session);
+        }
+        return response.hasProgress() ? Optional.of(response.getProgress()) : Optional.empty();
     }
 
     /** Returns how many sessions this daemon has lost. */
@@ -111,7 +157,7 @@ public final class MountLease {
         try {
             MountRequest.Builder request = MountRequest.newBuilder().setRequest(ids.toIntroduction(id));
             call.accept(request);
-            long askedAt = clock.nanos();
+            long askedAt = nanos();
             long session = client.call(waiter, request).getInfo().getSession();
             confirmedAt = askedAt;
             introducedAt.put(id.lane(), askedAt);
@@ -129,7 +175,7 @@ public final class MountLease {
     /** Returns a new idempotency key whose lane the group knows, so that this daemon or the next may repeat a change under it. */
     public ChangeId takeId(Waiter waiter, long session) {
         ChangeId id = ids.take();
-        long now = clock.nanos();
+        long now = nanos();
         Long since = introducedAt.get(id.lane());
         if (since == null || now - since > LANE_MEMORY.toNanos()) {
             try {
@@ -181,6 +227,7 @@ public final class MountLease {
         if (current() == session) {
             onLoss.run();
             losses++;
+            refusal = null;
             counters.set(Value.SESSION, 0);
         }
     }
@@ -192,12 +239,18 @@ public final class MountLease {
 
     /** Starts a renewal if one is due. */
     public synchronized void tick(Executor threads, Waiter background) {
+        Duration offset = clockOffset(clock);
+        if (offset.minus(clockOffset).compareTo(MIN_SLEEP) > 0) {
+            sleptNanos.addAndGet(offset.minus(clockOffset).toNanos());
+        }
+        clockOffset = offset;
         long session = current();
-        if (session == 0 || renewing || clock.nanos() - renewedAt < RENEWAL_INTERVAL.toNanos()) {
+        Duration interval = refusal == null ? RENEWAL_INTERVAL : RETRY_INTERVAL;
+        if (session == 0 || renewing || nanos() - renewedAt < interval.toNanos()) {
             return;
         }
         renewing = true;
-        renewedAt = clock.nanos();
+        renewedAt = nanos();
         // A new attempt gets a new connection, perhaps to another server.
         Waiter attempt = background.atMost(RENEWAL_INTERVAL);
         threads.execute(() -> renew(attempt, session));
@@ -205,18 +258,32 @@ public final class MountLease {
 
     private void renew(Waiter waiter, long session) {
         try {
-            long askedAt = clock.nanos();
+            long askedAt = nanos();
             MountResponse response = send(waiter, session, renewal(), null);
             confirmedAt = askedAt;
+            refusal = null;
             if (response.hasProgress()) {
                 onProgress.accept(response.getProgress());
             }
         } catch (Errno e) {
-            // The client has reported the reason, and the next tick tries again.
+            // The client has reported the reason, and a later tick tries again.
+            boolean isRefused = e.number() != Errno.EINTR && e.number() != Errno.EIO;
+            if (isRefused) {
+                checkForLoss(waiter);
+            }
+            refusal = isRefused ? e : null;
         } finally {
             synchronized (this) {
                 renewing = false;
             }
+        }
+    }
+
+    private void checkForLoss(Waiter waiter) {
+        try {
+            var unused = askForProgress(waiter);
+        } catch (Errno e) {
+            // The mount may not even read.
         }
     }
 

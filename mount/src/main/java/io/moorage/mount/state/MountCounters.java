@@ -29,7 +29,9 @@ public final class MountCounters {
         /** The last of those that the cluster is known to have. */
         COMMITTED_RECORD,
         /** When the kernel was last told a name of a shared mount, by the clock of the machine; 0 if never. */
-        NAMED_AT
+        NAMED_AT,
+        /** The last record that an exclusive mount has taken over from a dead one, whose calls had ids of another connection. */
+        ADOPTED_RECORD
     }
 
     /** Where the values end. An int for each bit of {@link Value#RETRIED_FILES} follows. */

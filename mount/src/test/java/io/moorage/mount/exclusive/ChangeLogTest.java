@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.mount.state.MountCounters;
 import io.moorage.mount.state.MountCounters.Value;
+import io.moorage.protocol.v1.LogProgress;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import java.io.IOException;
@@ -117,10 +118,47 @@ class ChangeLogTest {
         bytes[0]++;
         Files.write(segment, bytes);
 
-        RefusedLogs.keepOfDeadMount(directory);
+        assertThat(new DeadLog(directory).setAside("killed"))
+                .hasValueSatisfying(loss -> assertThat(loss).contains("2 changes"));
 
         assertThat(state.resolve("refused/one").resolve(segment.getFileName())).hasBinaryContent(bytes);
         assertThat(state.resolve("refused/one/changes.txt")).content().contains("damaged after change 0");
+    }
+
+    @Test
+    void aRetractedRecordIsGoneForTheNextDaemon() throws IOException {
+        try (ChangeLog log = open()) {
+            append(log, "one");
+            append(log, "taken back");
+            log.retractLast();
+        }
+        try (ChangeLog log = open()) {
+            assertThat(textsOf(log)).containsExactly("one");
+            assertThat(log.isDamaged()).isFalse();
+        }
+    }
+
+    @Test
+    void aLogIsAdoptedFromWhereTheClusterIsUnlessItHasAGap() throws IOException {
+        write("one");
+        write("two");
+        write("three");
+        Files.delete(segments().get(0));
+        // The machine has stopped before the counters were written.
+        counters.set(Value.LAST_RECORD, 0);
+
+        assertThat(new DeadLog(directory).prepareAdoption(LogProgress.getDefaultInstance()))
+                .isEmpty();
+        assertThat(new DeadLog(directory)
+                        .prepareAdoption(LogProgress.newBuilder().setApplied(1).build()))
+                .hasValue(2);
+        try (ChangeLog log = open()) {
+            assertThat(textsOf(log)).containsExactly("two", "three");
+            assertThat(log.newest())
+                    .extracting(LogRecord.Header::requestId)
+                    .as("the id of a call of the former connection")
+                    .isEqualTo(0L);
+        }
     }
 
     private ChangeLog open() throws IOException {

@@ -17,6 +17,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
@@ -27,6 +28,8 @@ import java.util.stream.IntStream;
  *   <li>What precedes an fsync is in that prefix, also if the machine then loses its state. No id is used twice.
  *   <li>No other change applies below the directory, and no batch applies after its session.
  *   <li>The log is bounded, and a lost one is kept.
+ *   <li>An outage, a refusal or a killed holder loses nothing, unless another writer has changed the directory after the lease.
+ *   <li>Reads work during a refusal.
  * </ol>
  */
 final class ExclusiveWorkload extends Workload {
@@ -42,6 +45,12 @@ final class ExclusiveWorkload extends Workload {
 
     private boolean mayOvertake;
     private boolean hasLostLease;
+
+    /** Another writer has changed the directory after the lease had run out. */
+    private boolean isTaken;
+
+    /** The mount may not have noticed yet that its grant is back. */
+    private boolean hadLostGrant;
 
     ExclusiveWorkload(MountSimulation world) {
         super(world);
@@ -64,17 +73,48 @@ final class ExclusiveWorkload extends Workload {
     }
 
     private void mount() {
+        holder.refusal = Machine.Refusal.NONE;
         world.calmly(() -> holder.mount(sharingMounts));
         calls = new ModelledCalls(world, holder, usedIds);
         states.clear();
         states.add(calls.model.state());
         hasLostLease = false;
-        holder.lostLeases = 0;
+        isTaken = false;
+    }
+
+    @Override
+    void afterOutage() {
+        if (cluster.exclusiveSessions().isEmpty() && random.nextInt(3) == 0) {
+            world.note("another writer takes the directory");
+            cluster.put(Machine.HELD + "theirs", ByteString.EMPTY);
+            Command.Builder delete = Command.newBuilder();
+            delete.getDeleteBuilder().setKey(Machine.HELD + "theirs");
+            cluster.succeed(delete);
+            isTaken = true;
+        }
+    }
+
+    /** Begins or ends a refusal that lasts. */
+    private void toggleRefusal() {
+        if (holder.refusal != Machine.Refusal.NONE) {
+            holder.refusal = Machine.Refusal.NONE;
+        } else if (random.nextBoolean()) {
+            holder.refusal = Machine.Refusal.QUOTA;
+        } else {
+            holder.refusal = Machine.Refusal.GRANT;
+            hadLostGrant = true;
+            // The new daemon learns of it before a call can log a tentative change, whose outcome would be open.
+            holder.restart();
+            if (random.nextBoolean()) {
+                world.passLease(world.machines);
+            }
+        }
+        world.note("the cluster's refusal is " + holder.refusal);
     }
 
     /** Makes the answer to a look-up outdated, and the cache forget why. */
     private void overtake(MountRequest request) {
-        if (mayOvertake && (request.hasLookup() || request.hasList() || request.hasStat())) {
+        if (mayOvertake && (request.hasLookup() || request.hasList() || request.hasStat()) && !isReplaying()) {
             mayOvertake = false;
             long id = (request.hasList()
                             ? request.getList().getDirectory()
@@ -90,6 +130,12 @@ final class ExclusiveWorkload extends Workload {
             IntStream.range(0, 20).forEach(i -> attempt(calls::useUnnamedFile));
             attempt(() -> calls.stat(calls.directory(id)));
         }
+    }
+
+    /** Calls wait for a replay, so none can overtake it. */
+    private static boolean isReplaying() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith(".LogReplay")));
     }
 
     @Override
@@ -118,14 +164,24 @@ final class ExclusiveWorkload extends Workload {
             cluster.exclusiveSessions().forEach(session -> cluster.evict(session.getId()));
             check();
             mount();
-        } else if (choice < 8) {
+        } else if (choice == 1 && world.has(MountSimulation.Fault.CRASHES) && world.isIdle() && !isTaken) {
+            world.note("holder and daemon are killed, and the command is run again");
+            calls.forgetHandles();
+            world.calmly(holder::mountAgain);
+        } else if (choice < 4 && world.has(MountSimulation.Fault.REFUSALS) && world.isIdle()) {
+            toggleRefusal();
+        } else if (choice < 10) {
             attempt(this::sync);
+        } else if (choice < 14) {
+            attempt(() -> calls.openWhileReplaced(() -> states.add(calls.model.state())));
         } else if (choice < 30) {
             mayOvertake = random.nextBoolean();
-            attempt(calls::lookUp);
+            attemptRead(calls::lookUp);
             mayOvertake = false;
+        } else if (choice < 80) {
+            attemptRead(calls::read);
         } else {
-            attempt(choice < 80 ? calls::read : this::change);
+            attempt(this::change);
         }
     }
 
@@ -140,16 +196,24 @@ final class ExclusiveWorkload extends Workload {
         states.subList(0, states.size() - 1).clear();
     }
 
+    private void attemptRead(Runnable call) {
+        attempt(call, false);
+    }
+
     private void attempt(Runnable call) {
+        attempt(call, true);
+    }
+
+    private void attempt(Runnable call, boolean mayBeRefused) {
         try {
             call.run();
         } catch (Errno e) {
-            hasLostLease |= e.number() == Errno.EIO;
-            assertThat(
-                            e.number() == Errno.EIO
-                                    ? holder.lostLeases > 0
-                                    : e.number() == Errno.EDQUOT
-                                            && (hasQuota || world.has(MountSimulation.Fault.REFUSALS)))
+            boolean isLoss = e.number() == Errno.EIO && isTaken;
+            boolean isRefusal = e.number() == Errno.EIO
+                    ? hadLostGrant
+                    : e.number() == Errno.EDQUOT && (hasQuota || world.has(MountSimulation.Fault.REFUSALS));
+            hasLostLease |= isLoss;
+            assertThat(isLoss || (mayBeRefused && isRefusal))
                     .as("a fault explains %s", Errno.nameOf(e.number()))
                     .isTrue();
         }
@@ -157,12 +221,10 @@ final class ExclusiveWorkload extends Workload {
 
     private void replaceLostMount() {
         boolean hadRecords = unsentBytes() > 0;
-        world.calmly(() -> {
-            while (holder.runTask(submitter -> true)) {
-                world.advance(1000);
-            }
-            holder.tickMount();
-        });
+        // After a refusal, the mount needs a renewal to learn of its loss.
+        world.advance(TimeUnit.SECONDS.toNanos(10));
+        runBackgroundWork();
+        holder.tickMount();
         assertThat(holder.warnings).anyMatch(warning -> warning.contains("has lost its lease"));
         if (hadRecords) {
             Path kept = holder.mountDirectory()
@@ -172,6 +234,15 @@ final class ExclusiveWorkload extends Workload {
         }
         check();
         mount();
+    }
+
+    private void runBackgroundWork() {
+        world.calmly(() -> {
+            holder.tickMount();
+            while (holder.runTask(submitter -> true)) {
+                world.advance(1000);
+            }
+        });
     }
 
     private double unsentBytes() {
@@ -225,12 +296,17 @@ final class ExclusiveWorkload extends Workload {
     /** The cache has the times that the cluster derives, and no unlinked file is left. */
     @Override
     void checkSettled() {
-        world.calmly(() -> attempt(() -> {
-            calls.closeAll();
-            holder.tickMount();
-            while (holder.runTask(submitter -> true)) {
-                world.advance(1000);
+        world.calmly(() -> attemptRead(() -> {
+            if (hadLostGrant) {
+                // The next renewal.
+                world.advance(TimeUnit.SECONDS.toNanos(3));
+                runBackgroundWork();
+                hadLostGrant = false;
             }
+            calls.closeAll();
+            // No file is released while the log is refused.
+            sync();
+            runBackgroundWork();
             sync();
             assertThat(new TreeModel(cluster).state()).isEqualTo(calls.model.state());
             assertThat(cluster.exclusiveSessions())

@@ -17,6 +17,7 @@ import java.util.TreeMap;
 /** The kernel's end of /dev/fuse: it queues requests for a daemon, and keeps those that are unanswered for the next one. */
 abstract class FuseQueue implements FuseConnection {
     private static final long RESENT = Long.MIN_VALUE;
+    private static final int THREAD = 4711;
 
     private static final class Request {
         final ByteBuffer bytes;
@@ -65,7 +66,7 @@ abstract class FuseQueue implements FuseConnection {
                     .putInt(opcode)
                     .putLong(lastId)
                     .putLong(node);
-            request.bytes.position(40).put(arguments.clear());
+            request.bytes.putInt(32, THREAD).position(40).put(arguments.clear());
             pending.add(request);
             while (request.reply == null) {
                 runDaemon();

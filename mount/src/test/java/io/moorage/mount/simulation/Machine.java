@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.moorage.mount.DeadMounts;
 import io.moorage.mount.budget.DaemonBudget;
 import io.moorage.mount.control.ApiAccess;
 import io.moorage.mount.control.MountFacts;
@@ -16,6 +17,7 @@ import io.moorage.mount.remote.Transport;
 import io.moorage.mount.simulation.MountSimulation.Fault;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Failure;
+import io.moorage.protocol.v1.LogProgress;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
@@ -60,6 +62,16 @@ final class Machine implements MountClock, Executor, Transport {
     /** The directory of an exclusive mount. */
     static final String HELD = "held/";
 
+    /** A refusal that lasts until a workload ends it. */
+    enum Refusal {
+        NONE,
+        /** Of the changes that the mount has not made tentative. */
+        QUOTA,
+        /** Of all changes, and of renewals. */
+        GRANT
+    }
+
+    Refusal refusal = Refusal.NONE;
     KernelModel kernel;
     final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
     final List<String> warnings = new ArrayList<>();
@@ -97,19 +109,50 @@ final class Machine implements MountClock, Executor, Transport {
         exclusiveMounts = sharingMounts;
         incarnation++;
         kernel = new KernelModel(world, this);
+        try {
+            new DeadMounts(stateDirectory)
+                    .settle(settings(), mountDirectory(), new Sessions(), notice -> warnings.add(notice.message()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
         startDaemon();
         kernel.initialize();
+    }
+
+    /** Kills holder and daemon, and runs the same command again. */
+    void mountAgain() {
+        try {
+            new DeadMounts(stateDirectory).add(mountDirectory());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        mount(exclusiveMounts);
+    }
+
+    private final class Sessions implements DeadMounts.Sessions {
+        @Override
+        public Optional<LogProgress> progressOf(long session) {
+            MountRequest.Builder request =
+                    MountRequest.newBuilder().setRoot(HELD).setSession(session);
+            request.getDescribeBuilder();
+            MountResponse response =
+                    world.cluster.serve(request.build(), ByteString.EMPTY).response();
+            return Optional.of(response.getProgress()).filter(progress -> response.hasProgress());
+        }
+
+        @Override
+        public void close(long session) {
+            throw new AssertionError("a killed daemon has left a damaged log");
+        }
     }
 
     Path mountDirectory() {
         return stateDirectory.resolve("mounts/" + incarnation);
     }
 
-    private void startDaemon() {
-        tasks.clear();
-        kernel.disconnect();
+    private MountSettings settings() {
         boolean isExclusive = exclusiveMounts > 0;
-        MountSettings settings = new MountSettings(
+        return new MountSettings(
                 "",
                 Path.of("/mnt"),
                 new ApiAccess("http://api", "", ""),
@@ -121,8 +164,15 @@ final class Machine implements MountClock, Executor, Transport {
                 false,
                 isExclusive ? toString() : "",
                 Map.of());
-        long rootId =
-                isExclusive ? world.cluster.entry(HELD).orElseThrow().getPosix().getFileId() : TreePaths.ROOT_ID;
+    }
+
+    private void startDaemon() {
+        tasks.clear();
+        kernel.disconnect();
+        MountSettings settings = settings();
+        long rootId = settings.isExclusive()
+                ? world.cluster.entry(HELD).orElseThrow().getPosix().getFileId()
+                : TreePaths.ROOT_ID;
         MountFacts facts = new MountFacts(String.format("%016x%016x", number + 1, incarnation), "", rootId, 0, "");
         DaemonBudget budget = new DaemonBudget(this, this);
         budget.exclusiveMounts().set(Math.max(0, exclusiveMounts - 1));
@@ -253,7 +303,21 @@ final class Machine implements MountClock, Executor, Transport {
                     .setError(MountError.MOUNT_ERROR_QUOTA)
                     .build();
         }
+        if (refusal == Refusal.GRANT && (request.hasBatch() || request.hasRenewSession())) {
+            throw new Failure("the grant is lost", Stage.SENT, 403, false);
+        }
+        if (refusal == Refusal.QUOTA
+                && request.getBatch().getChangesList().stream().anyMatch(change -> !change.getTentative())) {
+            return MountResponse.newBuilder()
+                    .setError(MountError.MOUNT_ERROR_QUOTA)
+                    .build();
+        }
         SimulatedCluster.Answer answer = world.cluster.serve(request, bytes);
+        if (SimulatedCluster.LATER.equals(answer)) {
+            tickMount();
+            take("MountLease"::equals).ifPresent(Runnable::run);
+            throw new Failure("the session is dormant", Stage.SENT, 429, false);
+        }
         assertThat(answer).as("the answer to %s", request).isNotNull();
         travel();
         onAnswer.accept(request);

@@ -245,6 +245,41 @@ final class ModelledCalls {
         call(18, handle.file, struct(24).putLong(handle.number));
     }
 
+    /** For a new connection to the kernel. */
+    void forgetHandles() {
+        handles.clear();
+    }
+
+    /** Opens a name as the kernel does, while a rename replaces its file before each of the two attempts. */
+    void openWhileReplaced(Runnable onChange) {
+        TreeModel.File directory = anyDirectory();
+        List<String> names = List.copyOf(Maps.filterValues(
+                        directory.children,
+                        file -> file.type == FileModes.REGULAR
+                                && file.links == 1
+                                && handles.stream().noneMatch(handle -> handle.file.equals(file)))
+                .keySet());
+        if (names.size() < 3) {
+            return;
+        }
+        for (int attempt = 1; attempt <= 2; attempt++) {
+            TreeModel.File found = directory.children.get(names.get(0));
+            call(1, directory, named(struct(0), names.get(0)));
+            call(45, directory, named(struct(16).putLong(nodeOf(directory)), names.get(attempt), names.get(0)));
+            TreeModel.move(directory, names.get(attempt), directory, names.get(0), false);
+            onChange.run();
+            try {
+                open(found);
+                return;
+            } catch (Errno e) {
+                // A daemon that has died has not seen the first attempt.
+                if (e.number() != Errno.ESTALE || (attempt == 2 && !world.has(MountSimulation.Fault.CRASHES))) {
+                    throw e;
+                }
+            }
+        }
+    }
+
     void closeAll() {
         List.copyOf(handles).forEach(this::close);
     }
@@ -310,8 +345,41 @@ final class ModelledCalls {
                         .as("%d bytes at %d of %d", length, offset, handle.file.id)
                         .isEqualTo(Arrays.copyOfRange(
                                 bytes, Math.min(offset, bytes.length), Math.min(offset + length, bytes.length)));
+                seek(handle, offset);
             }
         }
+    }
+
+    /** What SEEK_DATA skips must be zeros, and a hole must begin with one. */
+    private void seek(Handle handle, int offset) {
+        byte[] bytes = handle.file.bytes;
+        if (offset >= bytes.length || random.nextInt(4) > 0) {
+            return;
+        }
+        int hole = (int) call(
+                        46,
+                        handle.file,
+                        struct(24).putLong(handle.number).putLong(offset).putInt(4))
+                .getLong(0);
+        assertThat(hole)
+                .as("the hole after %d", offset)
+                .isBetween(offset, bytes.length)
+                .matches(at -> at == bytes.length || bytes[at] == 0);
+        int data = bytes.length;
+        try {
+            data = (int) call(
+                            46,
+                            handle.file,
+                            struct(24).putLong(handle.number).putLong(offset).putInt(3))
+                    .getLong(0);
+        } catch (Errno e) {
+            if (e.number() != Errno.ENXIO) {
+                throw e;
+            }
+        }
+        assertThat(Arrays.copyOfRange(bytes, offset, data))
+                .as("the bytes before the data after %d", offset)
+                .isEqualTo(new byte[data - offset]);
     }
 
     /** Other calls may change the tree meanwhile. */

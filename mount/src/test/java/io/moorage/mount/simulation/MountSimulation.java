@@ -30,11 +30,11 @@ final class MountSimulation implements AutoCloseable {
     enum Fault {
         /** Requests and answers get lost, and a lost request may arrive much later. */
         LOST_MESSAGES,
-        /** The cluster refuses writes, as for a quota. */
+        /** The cluster refuses writes, once or for a while, as for a quota or a lost grant. */
         REFUSALS,
         /** A daemon is killed, and the next one takes over. */
         CRASHES,
-        /** A machine stops for longer than its lease. */
+        /** One machine or both stop for longer than their leases. */
         LOST_LEASES
     }
 
@@ -109,10 +109,11 @@ final class MountSimulation implements AutoCloseable {
         if (choice < 10 && faults.contains(Fault.CRASHES)) {
             machine.restart();
         } else if (choice >= 10 && choice < 14 && faults.contains(Fault.LOST_LEASES)) {
-            note(machine + " stops for 100 s");
-            machine.lostLeases++;
-            calmly(() -> pass(Duration.ofSeconds(100), Duration.ofSeconds(5), List.of(other(machine))));
-            cluster.expireLeases();
+            List<Machine> stopped = choice == 10 ? machines : List.of(machine);
+            note(stopped + " stop for 100 s");
+            stopped.forEach(each -> each.lostLeases++);
+            passLease(machines.stream().filter(each -> !stopped.contains(each)).toList());
+            workloads.forEach(Workload::afterOutage);
         } else if (choice < 30) {
             settle();
             workloads.forEach(Workload::checkSettled);
@@ -121,6 +122,17 @@ final class MountSimulation implements AutoCloseable {
         } else {
             work(machine);
         }
+    }
+
+    /** Lets more than the time of a lease pass, while some machines run. */
+    void passLease(List<Machine> running) {
+        calmly(() -> pass(Duration.ofSeconds(100), Duration.ofSeconds(5), running));
+        cluster.expireLeases();
+    }
+
+    /** Whether no call is under way. */
+    boolean isIdle() {
+        return nesting == 0 && machines.stream().noneMatch(Machine::isBusy);
     }
 
     private void work(Machine machine) {
@@ -154,6 +166,7 @@ final class MountSimulation implements AutoCloseable {
 
     /** Waits until the kernels have released their closed files, and the daemons have finished their background work. */
     private void settle() {
+        machines.forEach(machine -> machine.refusal = Machine.Refusal.NONE);
         calmly(() -> {
             for (Machine machine : machines) {
                 while (machine.kernel.deliverRelease()) {

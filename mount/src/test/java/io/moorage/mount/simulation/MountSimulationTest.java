@@ -54,6 +54,11 @@ class MountSimulationTest {
     }
 
     @Test
+    void aFileWithoutANameIsFreedIfItsDaemonDiesBeforeItHasOpenedIt() throws IOException {
+        run(42, StoreFormat.NEWEST, List.of(ExclusiveWorkload::new));
+    }
+
+    @Test
     void aSeedRepeatsItsRun() throws IOException {
         for (long seed = 1; seed <= 3; seed++) {
             assertThat(run(seed, StoreFormat.NEWEST, WORKLOADS.values()))

@@ -58,6 +58,10 @@ final class SimulatedCluster implements AutoCloseable {
 
     record Answer(MountResponse response, ByteString bytes) {}
 
+    /** Stands for the status 429. */
+    static final Answer LATER =
+            new Answer(MountResponse.newBuilder().setMessage("later").build(), ByteString.EMPTY);
+
     /** Each sees the writes of mounts before the store does. */
     final List<Consumer<WriteCall>> writeChecks = new ArrayList<>();
 
@@ -124,6 +128,9 @@ final class SimulatedCluster implements AutoCloseable {
         if (result.getFailure().getCode() == ErrorCode.ERROR_CODE_MOUNTED_EXCLUSIVELY) {
             return new Answer(refusalOf(result), ByteString.EMPTY);
         }
+        if (result.getFailure().getCode() == ErrorCode.ERROR_CODE_SLOW_DOWN) {
+            return LATER;
+        }
         return result.hasFailure() ? null : new Answer(VolumeMounts.responseOf(result), ByteString.EMPTY);
     }
 
@@ -133,6 +140,9 @@ final class SimulatedCluster implements AutoCloseable {
                 .setHolder(HOLDER)
                 .setCall(request.toBuilder().setBatch(BatchCall.getDefaultInstance()))
                 .build();
+        if (apply(Command.newBuilder().setMount(empty)).getFailure().getCode() == ErrorCode.ERROR_CODE_SLOW_DOWN) {
+            return LATER;
+        }
         MountResponse answer = responseTo(empty.toBuilder());
         int offset = 0;
         for (DeferredChange change : request.getBatch().getChangesList()) {

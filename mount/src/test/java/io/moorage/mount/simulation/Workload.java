@@ -92,6 +92,9 @@ abstract class Workload {
     /** Changes the files as an S3 client or a restore does. */
     void writeByKey() {}
 
+    /** Runs when the leases of stopped machines have run out. */
+    void afterOutage() {}
+
     /** Checks the cluster, after each step. */
     void check() {}
 

@@ -75,6 +75,7 @@ final class ApplyContext {
     final TreeBuild treeBuild;
     final RangeLocks locks;
     final Exclusions exclusions;
+    final DormantSessions dormant;
     private final RangeWrites rangeWrites;
     private final MountOperations mounts;
     private final HeldExtents heldExtents;
@@ -129,6 +130,7 @@ final class ApplyContext {
         this.treeBuild = new TreeBuild(this, entries);
         this.locks = new RangeLocks(this);
         this.exclusions = new Exclusions(this);
+        this.dormant = new DormantSessions(this);
         this.rangeWrites = new RangeWrites(this, entries);
         this.mounts = new MountOperations(this, entries, trees, rangeWrites);
     }
@@ -159,6 +161,8 @@ final class ApplyContext {
             CommandValidator.checkKeyName(command);
         }
         largeRestore.checkAllowed(command);
+        dormant.beginCommand();
+        long changesBefore = transaction.changes();
         exclusions.check(command);
         VolumeState named = volumes.byId(command.getVolumeId());
         if (named != null && DefaultEncryption.applies(named, format)) {
@@ -180,7 +184,10 @@ final class ApplyContext {
             case COPY -> result.setTree(trees.copy(volume(command), command.getCopy()));
             case COPY_AS_OF -> result.setTree(trees.copyAsOf(volume(command), command.getCopyAsOf()));
             case RESTORE_STATE -> result.setRestore(restore.restore(volume(command), command.getRestoreState()));
-            case START_RESTORE -> result.setVolume(largeRestore.start(volume(command), command.getStartRestore()));
+            case START_RESTORE -> {
+                result.setVolume(largeRestore.start(volume(command), command.getStartRestore()));
+                dormant.forfeitNoted();
+            }
             case CONTINUE_RESTORE ->
                 result.setVolume(largeRestore.step(undeleted(command), command.getContinueRestore()));
             case COMPOSE -> result.setChange(compose.compose(volume(command), command.getCompose()));
@@ -204,8 +211,10 @@ final class ApplyContext {
                 result.setVolume(volumes.create(this, command.getCreateVolume().getSpec(), null)
                         .toProto());
             }
-            case UPDATE_VOLUME ->
+            case UPDATE_VOLUME -> {
                 result.setVolume(volumes.update(this, changeFeed, undeleted(command), command.getUpdateVolume()));
+                dormant.forfeitNoted();
+            }
             case DELETE_VOLUME ->
                 result.setVolume(volumes.delete(
                         this, entries.references().borrowed(), pins, undeleted(command), command.getDeleteVolume()));
@@ -285,6 +294,9 @@ final class ApplyContext {
         }
         tree.settle();
         links.settle();
+        if (transaction.changes() != changesBefore) {
+            dormant.forfeitNoted();
+        }
         return result;
     }
 

@@ -39,15 +39,16 @@ final class Exclusions {
      */
     void check(Command command) {
         long volume = command.getVolumeId();
-        if (context.leases.exclusive(volume).isEmpty()) {
+        if (context.leases.exclusive(volume).isEmpty()
+                && context.leases.dormant(volume).isEmpty()) {
             return;
         }
         CommandTraits traits = CommandTraits.of(command);
         for (String key : traits.changedKeys()) {
-            refuseUnless(holderOf(volume, key), NO_SESSION);
+            checkKey(volume, key, NO_SESSION);
         }
         for (String key : traits.changedTrees()) {
-            refuseUnless(holderOfTree(volume, key), NO_SESSION);
+            checkTree(volume, key, NO_SESSION);
         }
         if (traits.revokedLease() != 0) {
             ofLeasedKeys(volume, traits.revokedLease()).forEachOrdered(holder -> refuseUnless(holder, NO_SESSION));
@@ -56,17 +57,34 @@ final class Exclusions {
 
     /** Refuses with MOUNTED_EXCLUSIVELY unless a session may change the entry of a key. */
     void checkKey(VolumeState volume, String key, long session) {
-        refuseUnless(holderOf(volume.id, key), session);
+        checkKey(volume.id, key, session);
+    }
+
+    private void checkKey(long volume, String key, long session) {
+        refuseUnless(holderOf(volume, key), session);
+        context.dormant.noteKey(volume, key, session);
     }
 
     /** As {@link #checkKey}, also for all keys below a directory. */
     void checkTree(VolumeState volume, String key, long session) {
-        refuseUnless(holderOfTree(volume.id, key), session);
+        checkTree(volume.id, key, session);
+    }
+
+    private void checkTree(long volume, String key, long session) {
+        refuseUnless(holderOfTree(volume, key), session);
+        context.dormant.noteTree(volume, key, session);
     }
 
     /** As {@link #checkKey}, for a name of a file with hard links, which may be one that a session keeps. */
     void checkName(VolumeState volume, String key, long session) {
         refuseUnless(holderOfName(volume, key), session);
+        noteName(volume, key, session);
+    }
+
+    /** Tells the {@link DormantSessions} that a file with hard links changes under this name too. */
+    void noteName(VolumeState volume, String key, long session) {
+        context.dormant.noteKey(volume.id, key, session);
+        context.dormant.note(volume.id, MountedFiles.keeperOf(key), session);
     }
 
     /** Returns the exclusive session that holds or keeps a name of a file with hard links; null if there is none. */

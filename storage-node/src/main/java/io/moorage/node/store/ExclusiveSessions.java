@@ -20,7 +20,9 @@ import io.moorage.protocol.v1.MountInfo;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.OpenExclusiveCall;
+import io.moorage.protocol.v1.SessionState;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
@@ -70,6 +72,7 @@ final class ExclusiveSessions {
                     "the volume has " + StoreLimits.MAX_EXCLUSIONS
                             + " exclusive mounts; unmount some, or use another volume");
         }
+        context.dormant.noteTree(volume.id, root, 0);
         long session = context.leases
                 .grant(context, volume, call.getTtlMs(), command.getHolder(), command.getUser())
                 .getLease()
@@ -95,9 +98,8 @@ final class ExclusiveSessions {
 
     /** Returns an exclusive session for an administrator. */
     Lease require(VolumeState volume, long id) {
-        return context.leases.exclusive(volume.id).values().stream()
-                .filter(session -> session.getId() == id)
-                .findFirst()
+        return Optional.of(context.leases.find(volume.id, id))
+                .filter(session -> session.hasExclusion() && session.getState() != SessionState.SESSION_STATE_FORFEITED)
                 .orElseThrow(() -> Refusal.of(
                         ErrorCode.ERROR_CODE_NOT_FOUND,
                         "volume '" + volume.spec.getName() + "' has no exclusive mount with the lease " + id

@@ -178,6 +178,9 @@ final class HardLinks {
                     || (arrival == Arrival.REPRODUCED && !takesName(volume, keys))) {
                 return null;
             }
+            if (arrival == Arrival.REPRODUCED) {
+                keys.forEach(name -> context.exclusions.noteName(volume, name, 0));
+            }
             joined.setPosix(member.getPosix()).clearExtents().addAllExtents(member.getExtentsList());
         }
         Unsettled changes = unsettle(volume, id, tagOf(entry));

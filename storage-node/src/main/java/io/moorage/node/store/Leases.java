@@ -2,6 +2,7 @@ package io.moorage.node.store;
 
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
+import com.google.common.collect.TreeMultimap;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
@@ -23,6 +24,7 @@ import io.moorage.protocol.v1.KeepLeaseAlive;
 import io.moorage.protocol.v1.Lease;
 import io.moorage.protocol.v1.LeaseResult;
 import io.moorage.protocol.v1.RevokeLease;
+import io.moorage.protocol.v1.SessionState;
 import io.moorage.protocol.v1.SweepResult;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -55,6 +57,8 @@ final class Leases {
 
     private record Id(long volume, long id) {}
 
+    private static final TreeMultimap<String, Long> NONE_DORMANT = TreeMultimap.create();
+
     private final Map<Id, Lease> leases = new HashMap<>();
     private final TreeSet<Due> due = new TreeSet<>();
     /** How many leases each user has. Only looked up. */
@@ -62,6 +66,9 @@ final class Leases {
 
     /** The exclusive sessions by volume and held directory. */
     private final Map<Long, NavigableMap<String, Lease>> exclusive = new HashMap<>();
+
+    /** The ids of the {@link DormantSessions} by volume and mounted directory. */
+    private final Map<Long, TreeMultimap<String, Long>> dormant = new HashMap<>();
 
     static Leases load(KeyValueReader store, Volumes volumes) {
         Leases leases = new Leases();
@@ -107,14 +114,30 @@ final class Leases {
     /** Returns the session of a mount; null if it has ended or belongs to another holder. */
     Lease session(ApplyContext context, VolumeState volume, long id, ByteString holder) {
         Lease lease = leases.get(new Id(volume.id, id));
-        return lease != null
-                        && lease.getExpiresAtMs() > context.leaseMs
-                        && lease.getHolder().equals(holder)
-                ? lease
-                : null;
+        if (lease == null || !lease.getHolder().equals(holder)) {
+            return null;
+        }
+        boolean lasts = context.format() < StoreFormat.DORMANT_SESSIONS
+                ? lease.getExpiresAtMs() > context.leaseMs
+                : lease.getState() != SessionState.SESSION_STATE_FORFEITED;
+        return lasts ? lease : null;
     }
 
-    /** Returns the exclusive sessions of a volume by their directories, also expired ones that have not been ended yet. */
+    /** Returns the default instance if there is no such lease. */
+    Lease find(long volume, long id) {
+        return leases.getOrDefault(new Id(volume, id), Lease.getDefaultInstance());
+    }
+
+    /** Callers must not change the result. */
+    TreeMultimap<String, Long> dormant(long volume) {
+        return dormant.getOrDefault(volume, NONE_DORMANT);
+    }
+
+    void update(ApplyContext context, long volume, Lease.Builder lease) {
+        put(context.transaction, volume, lease.build());
+    }
+
+    /** Returns the active exclusive sessions of a volume by their directories, also those that {@link #expire} has yet to reach. */
     NavigableMap<String, Lease> exclusive(long volume) {
         return exclusive.getOrDefault(volume, Collections.emptyNavigableMap());
     }
@@ -131,15 +154,14 @@ final class Leases {
     /** Lets the exclusive sessions of a volume run out now. {@link #expire} then ends them, in bounded steps. */
     void expireExclusive(ApplyContext context, VolumeState volume) {
         for (Lease session : List.copyOf(exclusive(volume.id).values())) {
-            put(
-                    context.transaction,
-                    volume.id,
-                    session.toBuilder().setExpiresAtMs(context.leaseMs).build());
+            context.dormant.forfeit(volume.id, session);
         }
+        context.dormant.noteTree(volume.id, "", 0);
+        context.dormant.forfeitNoted();
     }
 
     void renew(ApplyContext context, VolumeState volume, Lease session) {
-        put(context.transaction, volume.id, renewed(context, session));
+        put(context.transaction, volume.id, renewed(context, context.dormant.revived(session)));
     }
 
     void countLockedFiles(ApplyContext context, VolumeState volume, Lease session, int more) {
@@ -211,7 +233,7 @@ final class Leases {
             if (volume.isBeingRestored() || context.exclusions.holdsKeyOf(volume, lease)) {
                 // Its keys cannot be deleted now.
                 put(context.transaction, volume.id, renewed(context, lease));
-            } else {
+            } else if (!context.dormant.suspend(volume, lease)) {
                 deleted += end(context, entries, volume, lease) + lease.getLockedFiles();
             }
             ended++;
@@ -236,6 +258,7 @@ final class Leases {
                     "lease %d has a key that does not know of it",
                     lease.getId());
             if (isDeletable(entries, volume, key, entry)) {
+                context.dormant.noteKey(volume.id, Keys.text(key), 0);
                 entries.replace(volume, key, entry, null, Cause.EXPIRED);
                 deleted++;
             } else {
@@ -317,7 +340,10 @@ final class Leases {
         leases.put(new Id(volume, lease.getId()), lease);
         users.add(lease.getUser());
         due.add(new Due(lease.getExpiresAtMs(), volume, lease.getId()));
-        if (lease.hasExclusion()) {
+        if (DormantSessions.isDormant(lease)) {
+            dormant.computeIfAbsent(volume, id -> TreeMultimap.create())
+                    .put(DormantSessions.rootOf(lease), lease.getId());
+        } else if (lease.hasExclusion() && DormantSessions.isActive(lease)) {
             exclusive
                     .computeIfAbsent(volume, id -> new TreeMap<>())
                     .put(lease.getExclusion().getRoot(), lease);
@@ -329,7 +355,10 @@ final class Leases {
         if (known != null) {
             users.remove(known.getUser());
             due.remove(new Due(known.getExpiresAtMs(), volume, id));
-            if (known.hasExclusion()) {
+            if (DormantSessions.isDormant(known)) {
+                dormant.get(volume).remove(DormantSessions.rootOf(known), id);
+                dormant.remove(volume, NONE_DORMANT);
+            } else if (known.hasExclusion() && DormantSessions.isActive(known)) {
                 exclusive.get(volume).remove(known.getExclusion().getRoot());
                 exclusive.remove(volume, Map.of());
             }

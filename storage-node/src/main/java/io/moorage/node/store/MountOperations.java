@@ -103,6 +103,12 @@ final class MountOperations {
                                 command.getHolder(),
                                 command.getUser())
                         .getLease();
+                if (context.format() >= StoreFormat.DORMANT_SESSIONS) {
+                    context.leases.update(
+                            context,
+                            volume.id,
+                            lease.toBuilder().clearRemainingMs().setRoot(call.getRoot()));
+                }
                 return response.setInfo(MountInfo.newBuilder().setSession(lease.getId()));
             }
             Lease session = command.getEvicts()
@@ -115,6 +121,9 @@ final class MountOperations {
                 throw new MountRefusal(
                         MountError.MOUNT_ERROR_SESSION_LOST,
                         "session " + call.getSession() + " has ended, and its locks with it; open a new one");
+            }
+            if (!call.hasRenewSession() && !call.hasCloseSession()) {
+                DormantSessions.checkActive(session);
             }
             switch (call.getCallCase()) {
                 case RENEW_SESSION -> {

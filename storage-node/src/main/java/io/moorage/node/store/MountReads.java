@@ -111,7 +111,10 @@ final class MountReads {
     private void answer(MountRequest call, MountResponse.Builder response) {
         MountValidator.checkRoot(call.getRoot());
         switch (call.getCallCase()) {
-            case DESCRIBE -> describe(call.getRoot(), response.getInfoBuilder());
+            case DESCRIBE -> {
+                describe(call.getRoot(), response.getInfoBuilder());
+                describeSession(call.getSession(), response);
+            }
             case LOOKUP ->
                 response.setFile(files.describe(files.requireChild(
                         directory(call.getLookup().getDirectory()),
@@ -188,6 +191,18 @@ final class MountReads {
                 .setCapacityEntries(volume.getSpec().getQuotaEntries())
                 .setUsedBytes(usage.getLogicalBytes() + usage.getKeptBytes())
                 .setUsedEntries(usage.getEntries());
+    }
+
+    private void describeSession(long session, MountResponse.Builder response) {
+        if (session == 0 || isEarlierState) {
+            return;
+        }
+        Lease lease = files.lease(session);
+        if (!files.isOwnSession(session)) {
+            response.getInfoBuilder().setHasLostSession(true);
+        } else if (lease.hasExclusion()) {
+            response.setProgress(lease.getExclusion().getProgress());
+        }
     }
 
     /** Lists names in the order of their keys. {@code next} is the rest of the last key that was passed, up to its first slash. */
@@ -288,7 +303,7 @@ final class MountReads {
         try (Cursor cursor = reader.range(Family.LEASES, Keys.from(id), Keys.to(id))) {
             while (cursor.valid()) {
                 Lease lease = Invariant.parse("a lease", Lease.parser(), cursor.value());
-                if (lease.hasExclusion()) {
+                if (lease.hasExclusion() && DormantSessions.isActive(lease)) {
                     long remainingMs = lease.getExpiresAtMs() - leaseMs;
                     answer.addSessions(lease.toBuilder().clearHolder().setRemainingMs(Math.max(0, remainingMs)));
                 }
@@ -303,7 +318,9 @@ final class MountReads {
         if (!isEarlierState) {
             long id = files.byId(test.getFileId()).id();
             RangeLocks.conflict(
-                            RangeLocks.of(reader, volume.getId(), id),
+                            RangeLocks.of(reader, volume.getId(), id).stream()
+                                    .filter(held -> DormantSessions.isActive(files.lease(held.getSession())))
+                                    .toList(),
                             test.getLock().toBuilder()
                                     .setSession(call.getSession())
                                     .build())

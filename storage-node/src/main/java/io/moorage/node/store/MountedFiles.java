@@ -22,6 +22,7 @@ import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.PosixFields;
+import io.moorage.protocol.v1.SessionState;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.util.List;
@@ -185,9 +186,12 @@ final class MountedFiles {
         }
         return FileIndex.keysOf(reader, volume, file.id()).stream()
                 .anyMatch(key -> KeyRules.isHidden(key)
-                        ? keeperOf(key) != call.getSession()
-                                && lease(keeperOf(key)).hasExclusion()
+                        ? keeperOf(key) != call.getSession() && isActiveExclusion(lease(keeperOf(key)))
                         : !isInside(key));
+    }
+
+    private static boolean isActiveExclusion(Lease session) {
+        return session.hasExclusion() && DormantSessions.isActive(session);
     }
 
     /** Checks that the call may change a file, or give it another name. */
@@ -200,13 +204,15 @@ final class MountedFiles {
         }
     }
 
-    private boolean isOwnSession(long id) {
+    boolean isOwnSession(long id) {
         Lease lease = id == call.getSession() ? lease(id) : Lease.getDefaultInstance();
-        return lease.getId() != 0 && lease.getHolder().equals(holder);
+        return lease.getId() != 0
+                && lease.getHolder().equals(holder)
+                && lease.getState() != SessionState.SESSION_STATE_FORFEITED;
     }
 
     /** Returns the default instance if there is no such lease. */
-    private Lease lease(long id) {
+    Lease lease(long id) {
         byte[] lease = reader.get(Family.LEASES, Keys.lease(volume, id));
         return lease == null ? Lease.getDefaultInstance() : Invariant.parse("a lease", Lease.parser(), lease);
     }
@@ -308,7 +314,8 @@ final class MountedFiles {
             described
                     .setHasKey(
                             !EntryEncryption.keyName(entry.getAttributesList()).isEmpty())
-                    .setUnreadable(EntryEncryption.isSealed(entry.getAttributesList()));
+                    .setUnreadable(EntryEncryption.isSealed(entry.getAttributesList()))
+                    .setExtents(ExtentLists.count(entry.getExtentsList()));
         }
         if (FileModes.type(fields) == FileModes.LINK
                 && entry.getExtentsCount() == 1

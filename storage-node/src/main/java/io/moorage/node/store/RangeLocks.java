@@ -14,6 +14,7 @@ import io.moorage.protocol.v1.RangeLockList;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -67,11 +68,21 @@ final class RangeLocks {
                 .setUnknownFields(UnknownFieldSet.getDefaultInstance())
                 .build();
         List<RangeLock> before = of(context.transaction, volume.id, fileId);
-        Optional<RangeLock> conflict = conflict(before, wanted);
+        Predicate<RangeLock> isActive =
+                held -> DormantSessions.isActive(context.leases.find(volume.id, held.getSession()));
+        Optional<RangeLock> conflict = conflict(before.stream().filter(isActive).toList(), wanted);
         if (conflict.isPresent()) {
             return conflict;
         }
         List<RangeLock> after = apply(before, wanted);
+        boolean isFull = after.size() > MAX_LOCKS_OF_FILE;
+        for (RangeLock held : before) {
+            if (!isActive.test(held)
+                    && (isFull || conflict(List.of(held), wanted).isPresent())) {
+                context.dormant.note(volume.id, held.getSession(), session.getId());
+                after.remove(held);
+            }
+        }
         int moreFiles = countSession(after, session) - countSession(before, session);
         if (after.size() > MAX_LOCKS_OF_FILE || session.getLockedFiles() + moreFiles > MAX_FILES_OF_SESSION) {
             throw new MountRefusal(

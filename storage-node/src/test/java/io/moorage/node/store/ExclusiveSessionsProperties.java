@@ -18,6 +18,7 @@ import io.moorage.protocol.v1.FileIdRange;
 import io.moorage.protocol.v1.LogProgress;
 import io.moorage.protocol.v1.MountCommand;
 import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.util.ArrayList;
@@ -73,18 +74,29 @@ class ExclusiveSessionsProperties {
             return mounts.stream().filter(mount -> mount.isLive).toList();
         }
 
+        private List<Mount> dormant() {
+            return mounts.stream().filter(mount -> mount.isDormant).toList();
+        }
+
         void advance() {
             int choice = random.nextInt(100);
             if (choice < 8 || live().isEmpty()) {
                 open(any(DIRECTORIES));
             } else if (choice < 11) {
                 any(live()).end();
+            } else if (choice < 14 && !dormant().isEmpty()) {
+                any(dormant()).renew();
             } else if (choice < 30) {
                 writeAsAnother();
             } else if (choice < 60) {
                 any(live()).log();
             } else {
-                any(choice < 65 ? mounts : live()).send();
+                any(choice < 65
+                                ? mounts.stream()
+                                        .filter(mount -> !mount.isDormant)
+                                        .toList()
+                                : live())
+                        .send();
             }
             NavigableMap<String, File> files = files();
             live().forEach(mount ->
@@ -169,6 +181,9 @@ class ExclusiveSessionsProperties {
             private long lastId;
             private int applied;
             private boolean isLive = true;
+
+            /** Its lease has run out, and it has not asked since. */
+            private boolean isDormant;
 
             Mount(ExclusiveSession session) {
                 this.session = session;
@@ -267,12 +282,28 @@ class ExclusiveSessionsProperties {
                 }
             }
 
+            /** A mount that continues must find its directory as it has left it: {@link #advance} compares the two. */
+            void renew() {
+                boolean isFree = overlapping(session.root()).isEmpty();
+                MountResponse response =
+                        group.apply(volume, session.command("renew_session {}")).getMount();
+                isDormant = false;
+                isLive = response.getError() == MountError.MOUNT_ERROR_UNSPECIFIED;
+                if (isLive) {
+                    assertThat(isFree).as("no other mount has the directory").isTrue();
+                    note(response.getProgress());
+                } else {
+                    assertThat(response.getError()).isEqualTo(MountError.MOUNT_ERROR_SESSION_LOST);
+                }
+            }
+
             void end() {
                 isLive = false;
                 switch (random.nextInt(3)) {
                     case 0 -> group.apply(volume, session.command("close_session {}"));
                     case 1 -> group.apply(volume, session.eviction());
                     default -> {
+                        isDormant = true;
                         for (int half = 0; half < 2; half++) {
                             live().forEach(other -> group.apply(volume, other.session.command("renew_session {}")));
                             group.apply(CommandBatch.newBuilder()
