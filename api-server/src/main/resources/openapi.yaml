@@ -218,9 +218,11 @@ paths:
         '200': {description: Replaced an existing file, content: {application/json: {schema: {$ref: '#/components/schemas/Entry'}}}}
         default: {$ref: '#/components/responses/Problem'}
     post:
-      summary: 'Append to a file, or move or copy a file or directory'
+      summary: 'Append to a file, upload one in parts, or move or copy a file or directory'
       parameters:
-        - {name: op, in: query, required: true, schema: {enum: [append, move, copy]}}
+        - {name: op, in: query, required: true, schema: {enum: [append, move, copy, begin-upload, upload-part, complete-upload, abort-upload]}}
+        - {name: upload, in: query, description: The id that begin-upload has returned, schema: {type: string}}
+        - {name: part, in: query, schema: {type: integer, minimum: 1, maximum: 10000}}
         - {name: to, in: query, schema: {type: string}}
         - {name: overwrite, in: query, schema: {type: boolean}}
         - {name: toVersion, in: query, description: Replace the target only if it has this version, schema: {type: string}}
@@ -229,13 +231,15 @@ paths:
         - {$ref: '#/components/parameters/asOf'}
         - {name: X-Append-Offset, in: header, schema: {type: integer}}
         - {$ref: '#/components/parameters/session'}
+      requestBody: {content: {application/octet-stream: {}, application/json: {schema: {$ref: '#/components/schemas/FileParts'}}}}
       responses:
-        '200': {description: 'The entry, or the number of moved or copied entries', content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Entry'}, {$ref: '#/components/schemas/FileListingTransferred'}]}}}}
+        '204': {description: The upload is aborted}
+        '200': {description: 'The entry, the number of moved or copied entries, or a step of an upload', content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Entry'}, {$ref: '#/components/schemas/FileListingTransferred'}, {$ref: '#/components/schemas/FilePartsStep'}]}}}}
         default: {$ref: '#/components/responses/Problem'}
-        '201': {description: An append has created the file, content: {application/json: {schema: {$ref: '#/components/schemas/Entry'}}}}
+        '201': {description: An append or an upload has created the file, content: {application/json: {schema: {$ref: '#/components/schemas/Entry'}}}}
     delete:
       summary: 'Delete a file, an empty directory, or with recursive=true everything in a directory'
-      parameters: [{name: recursive, in: query, schema: {type: boolean}}, {name: ignoreMissing, in: query, schema: {type: boolean}}, {$ref: '#/components/parameters/session'}]
+      parameters: [{name: recursive, in: query, description: 'once is true, and demands X-Moorage-Session', schema: {enum: ['true', 'false', once]}}, {name: ignoreMissing, in: query, schema: {type: boolean}}, {$ref: '#/components/parameters/session'}]
       responses:
         '204': {description: Deleted}
         '200': {description: Number of deleted entries, content: {application/json: {schema: {$ref: '#/components/schemas/FileListingDeleted'}}}}
@@ -1227,7 +1231,9 @@ components:
       properties: {name: {type: string}, items: {type: array, items: {$ref: '#/components/schemas/Snapshot'}}, failed: {type: array, items: {type: object, properties: {volume: {type: string}, detail: {type: string}}}}}
     StateDifference: {x-record: StateDifference, type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Difference'}}, truncated: {type: boolean}, next: {type: string}}}
     StateRestoreResult: {x-record: StateRestore.Result, type: object, properties: {added: {type: integer}, changed: {type: integer}, removed: {type: integer}, undoSnapshot: {type: [string, 'null']}}}
-    FileBatch: {x-record: FileBatch, type: object, additionalProperties: false, properties: {files: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/BatchFile'}}}}
+    FileBatch: {x-record: FileBatch, type: object, additionalProperties: false, properties: {files: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/BatchFile'}}, once: {type: boolean, description: Demands X-Moorage-Session}}}
+    FileParts: {x-record: FileParts, type: object, additionalProperties: false, properties: {versions: {type: array, minItems: 1, maxItems: 10000, items: {type: string}}}}
+    FilePartsStep: {x-record: FileParts.Step, type: object, properties: {upload: {type: string}, version: {type: string}}}
     FileBatchResults:
       x-record: FileBatch.Results
       type: object

@@ -12,6 +12,7 @@ import com.sun.net.httpserver.HttpsServer;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
+import io.moorage.sdk.http.AnswerOrigin;
 import io.moorage.testkit.TestCertificates;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -81,6 +82,10 @@ class CliTest {
         authorization = exchange.getRequestHeaders().getFirst("Authorization");
         exchange.getRequestBody().transferTo(java.io.OutputStream.nullOutputStream());
         byte[] body = answer.getBytes(StandardCharsets.UTF_8);
+        exchange.getResponseHeaders()
+                .add(
+                        AnswerOrigin.HEADER,
+                        Integer.toString(exchange.getRemoteAddress().getPort()));
         exchange.sendResponseHeaders(status, body.length);
         exchange.getResponseBody().write(body);
         exchange.close();

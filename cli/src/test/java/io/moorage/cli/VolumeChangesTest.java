@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.moorage.sdk.http.AnswerOrigin;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -204,6 +205,10 @@ class VolumeChangesTest {
 
     private static void answer(HttpExchange exchange, String answer) throws IOException {
         byte[] body = answer.substring(4).replace('\'', '"').getBytes(UTF_8);
+        exchange.getResponseHeaders()
+                .add(
+                        AnswerOrigin.HEADER,
+                        Integer.toString(exchange.getRemoteAddress().getPort()));
         exchange.sendResponseHeaders(Integer.parseInt(answer.substring(0, 3)), body.length);
         exchange.getResponseBody().write(body);
         exchange.close();

@@ -70,6 +70,14 @@ public record CallOptions(
                 consistency, deadline, minVersion, asOfVersion, Optional.empty(), fence, Optional.of(value), user);
     }
 
+    /** Returns the options for one of several commands that share a {@link #request}. Step 0 has that request's own number. */
+    public CallOptions atStep(long step) {
+        return request.map(first -> withRequest(first.toBuilder()
+                        .setSequence(first.getSequence() + step)
+                        .build()))
+                .orElse(this);
+    }
+
     public CallOptions withFence(long value) {
         return new CallOptions(consistency, deadline, minVersion, asOfVersion, idempotencyKey, value, request, user);
     }

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
 /**
@@ -55,6 +56,20 @@ public final class FileBatches {
      */
     public void put(List<SmallFile> files, CallOptions call, BiConsumer<SmallFile, MoorageException> onFailure)
             throws IOException {
+        put(files, call, key -> 0, onFailure);
+    }
+
+    /**
+     * Like the other {@code put}, for a call with a request of another process. Each file takes effect once, however often that is sent.
+     *
+     * @param positions numbers the keys from 0, in the same way for each copy of the request
+     */
+    public void put(
+            List<SmallFile> files,
+            CallOptions call,
+            ToIntFunction<String> positions,
+            BiConsumer<SmallFile, MoorageException> onFailure)
+            throws IOException {
         // A single put encrypts the content with the key that the options or the volume name. Inline content would be
         // plain.
         boolean hasDefault = store.encryptsByDefault(call);
@@ -68,20 +83,33 @@ public final class FileBatches {
                                 file.options,
                                 Content.newBuilder().setInline(file.content).build())))
                 .toList();
-        List<SmallFile> single = new ArrayList<>(byIsPlain.get(false));
-        new CommandBatches(calls).submit(store.volume(), commands, call, (failure, index) -> {
-            if (failure.code() == ErrorCode.ERROR_CODE_DISK_FULL
-                    || (failure.code() == ErrorCode.ERROR_CODE_CONFLICT && !failure.mayHaveTakenEffect())) {
-                // A single put stores the bytes in another group if only the home group's disk is full, and learns of a
-                // new default encryption.
-                single.add(inline.get(index));
-            } else {
-                onFailure.accept(inline.get(index), failure);
-            }
-        });
-        for (SmallFile file : single) {
+        // Each file has two steps. The second one is for a put that follows a refusal which the group remembers.
+        ToIntFunction<SmallFile> firstStep = file -> 2 * positions.applyAsInt(file.options.key());
+        List<Map.Entry<SmallFile, Integer>> single = new ArrayList<>();
+        byIsPlain.get(false).forEach(file -> single.add(Map.entry(file, firstStep.applyAsInt(file))));
+        new CommandBatches(calls)
+                .submit(
+                        store.volume(),
+                        commands,
+                        call,
+                        index -> firstStep.applyAsInt(inline.get(index)),
+                        (failure, index) -> {
+                            SmallFile file = inline.get(index);
+                            if (failure.code() == ErrorCode.ERROR_CODE_DISK_FULL) {
+                                // A single put stores the bytes in another group if only the home group's disk is full.
+                                single.add(Map.entry(file, firstStep.applyAsInt(file)));
+                            } else if (failure.code() == ErrorCode.ERROR_CODE_CONFLICT
+                                    && !failure.mayHaveTakenEffect()) {
+                                // A single put learns of a new default encryption.
+                                single.add(Map.entry(file, firstStep.applyAsInt(file) + 1));
+                            } else {
+                                onFailure.accept(file, failure);
+                            }
+                        });
+        for (Map.Entry<SmallFile, Integer> step : single) {
+            SmallFile file = step.getKey();
             try {
-                store.put(file.options, file.content.newInput(), file.content.size(), call);
+                store.put(file.options, file.content.newInput(), file.content.size(), call.atStep(step.getValue()));
             } catch (MoorageException e) {
                 onFailure.accept(file, e);
             }
@@ -93,6 +121,15 @@ public final class FileBatches {
             List<DirectoryOptions> directories,
             CallOptions call,
             BiConsumer<DirectoryOptions, MoorageException> onFailure) {
+        putDirectories(directories, call, key -> 0, onFailure);
+    }
+
+    /** Stores directories once, as the {@code put} with positions stores files. */
+    public void putDirectories(
+            List<DirectoryOptions> directories,
+            CallOptions call,
+            ToIntFunction<String> positions,
+            BiConsumer<DirectoryOptions, MoorageException> onFailure) {
         List<Command.Builder> commands =
                 directories.stream().map(GroupVolumeStore::command).toList();
         new CommandBatches(calls)
@@ -100,6 +137,7 @@ public final class FileBatches {
                         store.volume(),
                         commands,
                         call,
+                        index -> 2 * positions.applyAsInt(directories.get(index).key()),
                         (failure, index) -> onFailure.accept(directories.get(index), failure));
     }
 }

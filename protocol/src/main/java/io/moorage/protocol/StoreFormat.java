@@ -80,6 +80,9 @@ public final class StoreFormat {
     /** A group's time can go back. */
     public static final int TIME_CORRECTION = 15;
 
+    /** A group keeps only the latest sessions with many results. */
+    public static final int LARGE_SESSIONS = 15;
+
     /** The newest format that this build supports. */
     public static final int NEWEST = 15;
 

@@ -5,8 +5,13 @@ import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.ApiResponse;
 import io.moorage.sdk.http.ArrayReadingStream;
+import java.io.EOFException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +24,8 @@ public final class FileStream extends ArrayReadingStream {
     /** A server that accepts the request and then sends nothing gets so many chances in a row. */
     private static final int MAX_EMPTY_RESPONSES = 5;
 
+    private static final Pattern CONTENT_RANGE = Pattern.compile("bytes (\\d{1,18})-\\d+/(\\d{1,18})");
+
     private final ApiClient http;
     private final ApiRequest request;
     private long position;
@@ -27,6 +34,9 @@ public final class FileStream extends ArrayReadingStream {
     private @Nullable ApiResponse response;
     private boolean isClosed;
 
+    /** Whether {@link #end} is known to lie within the file. Until then, the end of a body may be that of a broken connection. */
+    private boolean knowsSize;
+
     FileStream(ApiClient http, ApiRequest request, long offset, long length, @Nullable Long version) {
         this.http = http;
         this.request = request;
@@ -34,7 +44,7 @@ public final class FileStream extends ArrayReadingStream {
         this.end = length > Long.MAX_VALUE - offset ? Long.MAX_VALUE : offset + length;
         this.version = version;
         if (length > 0) {
-            connect();
+            connect(Duration.ZERO);
         }
     }
 
@@ -43,12 +53,12 @@ public final class FileStream extends ArrayReadingStream {
         return version == null ? 0 : version;
     }
 
-    private void connect() {
-        boolean isWhole = position == 0 && end == Long.MAX_VALUE;
+    private void connect(Duration stalled) {
+        boolean isWhole = position == 0 && end == Long.MAX_VALUE && version == null;
         ApiRequest rest = request.header("If-Match", version == null ? null : "\"" + version + "\"")
                 .header("Range", isWhole ? null : "bytes=" + position + "-" + (end == Long.MAX_VALUE ? "" : end - 1));
         try {
-            response = http.call(rest, this::accept);
+            response = http.resume(rest, this::accept, stalled);
         } catch (ApiException.Invalid e) {
             if (e.status() != 416) {
                 throw e;
@@ -57,17 +67,45 @@ public final class FileStream extends ArrayReadingStream {
         }
     }
 
+    /** A gateway may drop conditions and ranges, and may frame the body anew. So only the server's own headers tell what has come. */
     private ApiResponse accept(ApiResponse opened) throws IOException {
-        version = version != null
-                ? version
-                : Long.valueOf(opened.header("X-Moorage-Version")
-                        .orElseThrow(() -> ApiException.failed(
-                                "the answer has no version; is this the address of a Moorage API server?", null)));
-        // A proxy may ignore the range.
-        long first = opened.status() == 206 ? position : 0;
-        opened.header("Content-Length").ifPresent(length -> end = Math.min(end, first + Long.parseLong(length)));
-        opened.skipNBytes(Math.min(position, end) - first);
+        long sentVersion = number(opened, "X-Moorage-Version").orElseThrow(() -> unusable("has no version"));
+        if (version != null && version != sentVersion) {
+            throw ApiException.conditionFailed("the entry has version " + sentVersion, sentVersion);
+        }
+        if (!opened.header("Content-Encoding").orElse("identity").equalsIgnoreCase("identity")) {
+            throw unusable("is compressed, although the request forbids that");
+        }
+        long first = 0;
+        Optional<Long> size = number(opened, "X-Moorage-Size");
+        if (opened.status() == 206) {
+            Matcher range = CONTENT_RANGE.matcher(opened.header("Content-Range").orElse(""));
+            if (!range.matches() || Long.parseLong(range.group(1)) > position) {
+                throw unusable("lacks the range from byte " + position);
+            }
+            first = Long.parseLong(range.group(1));
+            size = Optional.of(Long.parseLong(range.group(2)));
+        } else if (size.isEmpty() && !knowsSize) {
+            size = number(opened, "Content-Length");
+        }
+        version = sentVersion;
+        if (size.isPresent()) {
+            end = Math.min(end, size.get());
+            knowsSize = true;
+        }
+        if (position < end) {
+            opened.skipNBytes(position - first);
+        }
         return opened;
+    }
+
+    private static Optional<Long> number(ApiResponse response, String header) {
+        return response.header(header).filter(text -> text.matches("\\d{1,18}")).map(Long::valueOf);
+    }
+
+    private static ApiException unusable(String fault) {
+        return ApiException.failed(
+                "the answer " + fault + "; a gateway must pass the headers of a download unchanged", null);
     }
 
     @Override
@@ -76,39 +114,52 @@ public final class FileStream extends ArrayReadingStream {
         if (isClosed) {
             throw new IOException("the stream is closed");
         }
+        long startedNanos = System.nanoTime();
         for (int failures = 0; position < end; ) {
             ApiResponse present = response;
             if (present == null) {
-                connect();
+                connect(Duration.ofNanos(System.nanoTime() - startedNanos));
                 continue;
             }
             try {
                 int count = present.read(target, offset, (int) Math.min(length, end - position));
-                position += Math.max(0, count);
-                end = count < 0 ? position : end;
+                if (count < 0) {
+                    // If this is the end of the file, the server says so when it is asked for the rest.
+                    throw new EOFException("the answer ends there");
+                }
+                position += count;
                 return count;
             } catch (IOException e) {
                 present.close();
                 response = null;
-                if (++failures == MAX_EMPTY_RESPONSES) {
+                boolean isLate = failures > 0
+                        && !http.retryTime().isZero()
+                        && Duration.ofNanos(System.nanoTime() - startedNanos).compareTo(http.retryTime()) > 0;
+                if (++failures == MAX_EMPTY_RESPONSES || isLate) {
                     throw ApiException.unavailable(
                             "the download broke off at byte " + position + ": " + e.getMessage(), e);
                 }
             }
         }
+        release();
         return -1;
     }
 
-    @Override
-    public void close() {
-        isClosed = true;
+    private void release() {
         try (ApiResponse last = response) {
-            if (last != null && position >= end) {
-                // Finds the end of the body, so that the connection can be used again.
+            response = null;
+            // Finds the end of the body, so that the connection can be used again. Without a length, that could block.
+            if (last != null && position >= end && last.header("Content-Length").isPresent()) {
                 last.read();
             }
         } catch (IOException e) {
             // All bytes have arrived.
         }
+    }
+
+    @Override
+    public void close() {
+        isClosed = true;
+        release();
     }
 }

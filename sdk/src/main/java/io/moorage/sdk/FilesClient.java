@@ -10,9 +10,7 @@ import io.moorage.sdk.model.FileListing;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,7 +18,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.UUID;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -31,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class FilesClient {
-    /** A stream is uploaded in parts of this size. */
-    private static final int PART_BYTES = 8 << 20;
-
     /** The server answers when it has deleted everything. */
     private static final Duration TREE_SILENCE = Duration.ofMinutes(30);
 
@@ -96,44 +91,14 @@ public final class FilesClient {
     }
 
     /**
-     * Stores a stream of any length in parts of 8 MiB, each of which is retried by itself. The parts are appended to the file
-     * KEY.upload-RANDOM, which gets its name at the end. If the program ends before that, this file stays. Does not close the stream.
+     * Stores a stream of up to 1.9 TiB as {@link #put} does, in parts that are each retried by themselves. It holds one part in memory:
+     * 8 MiB, and more after the first 16 GiB. Nobody sees the file before it is whole. Does not close the stream.
+     *
+     * <p>The parts are a multipart upload of S3, which stays if the program dies. For a server of a former release, the stream is copied
+     * to a temporary file instead.
      */
     public FileInfo putInParts(String key, InputStream content, WriteOptions options) {
-        byte[] part = nextPart(content);
-        if (part.length < PART_BYTES) {
-            return put(key, RequestBody.of(part), options);
-        }
-        if (options.headers().containsKey("Repr-Digest")) {
-            throw ApiException.invalid("an upload in parts cannot have a SHA-256; leave it out, or use put");
-        }
-        String partial = key + ".upload-" + UUID.randomUUID();
-        try {
-            FileInfo stored = put(partial, RequestBody.of(part), new WriteOptions(options.headers(), 0L));
-            for (part = nextPart(content); part.length > 0; part = nextPart(content)) {
-                stored = append(partial, RequestBody.of(part), WriteOptions.ifVersion(stored.version()));
-            }
-            http.run(WriteOptions.ifVersion(stored.version())
-                    .applyTo(transfer("move", partial, key, options.version())));
-        } catch (RuntimeException e) {
-            try {
-                new FilesClient(http.retryingFor(Duration.ZERO), view).delete(partial);
-            } catch (ApiException alsoFailed) {
-                e.addSuppressed(alsoFailed);
-            }
-            throw e;
-        }
-        return find(key)
-                .orElseThrow(
-                        () -> ApiException.failed("'" + key + "' was stored, and another client has deleted it", null));
-    }
-
-    private static byte[] nextPart(InputStream content) {
-        try {
-            return content.readNBytes(PART_BYTES);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return new PartUpload(http, write("POST", key), options, body -> put(key, body, options)).store(content);
     }
 
     /** Appends to a file, and creates it if it is missing. Of the options it takes the condition and the content type. */
@@ -146,10 +111,31 @@ public final class FilesClient {
                 options.applyTo(write("POST", key).query("op", "append")).body(content), FileInfo.class);
     }
 
-    /** Stores many small files with one request. Each has a result of its own. */
+    /**
+     * Stores many small files with one request. Each has a result of its own, and takes effect once. With a server of a former release, the
+     * request is repeated only if it cannot have taken effect.
+     */
     public List<FileBatch.Result> putAll(List<FileBatch.Item> files) {
-        return http.send(view.request("POST", "/batch").json(new FileBatch(files)), FileBatch.Results.class)
-                .results();
+        ApiRequest request = view.request("POST", "/batch");
+        return inSteps(request.json(new FileBatch(files, true)), () -> request.json(new FileBatch(files)), response -> {
+            List<FileBatch.Result> results =
+                    ApiClient.parse(response, FileBatch.Results.class).results();
+            return response.mayBeRepetition()
+                    ? results.stream().map(FileBatch.Result::ofRepetition).toList()
+                    : results;
+        });
+    }
+
+    /** Sends a write of several commands. Former releases refuse its numbered form, and would carry out each copy of the plain one. */
+    private <T> T inSteps(ApiRequest numbered, Supplier<ApiRequest> plain, ApiClient.Reader<T> reader) {
+        try {
+            return http.callNew(numbered.onceInStepsIn(view.volume()), false, reader);
+        } catch (ApiException.Unavailable e) {
+            if (!e.code().equals(ApiException.FORMER_RELEASE) || e.mayHaveTakenEffect()) {
+                throw e;
+            }
+        }
+        return http.call(plain.get().notIdempotent(), reader);
     }
 
     /** Reads a whole file into memory. */
@@ -161,16 +147,10 @@ public final class FilesClient {
         }
     }
 
-    /** Streams a file to a path, which it replaces when all bytes have arrived. */
+    /** Streams a file to a path, which it replaces when all bytes have arrived. A replaced file keeps its permissions. */
     public void get(String key, Path target) {
-        Path partial = target.toAbsolutePath().resolveSibling(".moorage-" + UUID.randomUUID());
         try (FileStream in = open(key)) {
-            try {
-                Files.copy(in, partial);
-                Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
-            } finally {
-                Files.deleteIfExists(partial);
-            }
+            LocalFiles.replace(target, in);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -264,35 +244,48 @@ public final class FilesClient {
         }
     }
 
-    /** Deletes a directory with everything in it, in steps. Its key ends with "/", or is "" for the whole volume. Counts the entries. */
+    /**
+     * Deletes a directory with everything in it, in steps that each take effect once. Its key ends with "/". Counts the entries. With a
+     * server of a former release, the request is repeated only if it cannot have taken effect.
+     */
     public long deleteTree(String directory) {
-        if (!directory.isEmpty() && !directory.endsWith("/")) {
+        if (directory.isEmpty()) {
+            throw ApiException.invalid(
+                    "the directory is empty text; name one, or call deleteAll to empty the whole volume");
+        }
+        if (!directory.endsWith("/")) {
             throw ApiException.invalid("'" + directory + "' does not name a directory; add '/' to it");
         }
-        ApiRequest request =
-                request("DELETE", directory).query("recursive", true).maxSilence(TREE_SILENCE);
-        return http.delete(request, FileListing.Deleted.class)
-                .map(FileListing.Deleted::deleted)
-                .orElse(0L);
+        return deleteBelow(directory);
+    }
+
+    /** Deletes every file and key of the volume, as {@link #deleteTree} does for a directory. */
+    public long deleteAll() {
+        return deleteBelow("");
+    }
+
+    private long deleteBelow(String prefix) {
+        ApiRequest request = request("DELETE", prefix).maxSilence(TREE_SILENCE);
+        return inSteps(
+                        request.query("recursive", "once"),
+                        () -> request.query("recursive", true),
+                        response -> ApiClient.parse(response, FileListing.Deleted.class))
+                .deleted();
     }
 
     /** Renames a file, or a directory if both keys end with "/", atomically. Counts the entries. */
     public long move(String from, String to, boolean overwrites) {
-        return http.send(transfer("move", from, to, overwrites ? null : 0L), FileListing.Transferred.class)
+        return http.send(transfer("move", from, to, overwrites), FileListing.Transferred.class)
                 .entries();
     }
 
     /** Copies as {@link #move} renames, without moving bytes. The source may be in an earlier state. */
     public long copy(String from, String to, boolean overwrites) {
-        return http.send(transfer("copy", from, to, overwrites ? null : 0L), FileListing.Transferred.class)
+        return http.send(transfer("copy", from, to, overwrites), FileListing.Transferred.class)
                 .entries();
     }
 
-    private ApiRequest transfer(String operation, String from, String to, @Nullable Long targetVersion) {
-        return write("POST", from)
-                .query("op", operation)
-                .query("to", to)
-                .query("overwrite", targetVersion == null)
-                .query("toVersion", targetVersion == null || targetVersion == 0 ? null : targetVersion);
+    private ApiRequest transfer(String operation, String from, String to, boolean overwrites) {
+        return write("POST", from).query("op", operation).query("to", to).query("overwrite", overwrites);
     }
 }

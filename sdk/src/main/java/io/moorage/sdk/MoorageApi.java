@@ -70,7 +70,10 @@ public final class MoorageApi implements AutoCloseable {
         return new ClusterClient(http);
     }
 
-    /** Returns a client with the same connections that retries for another time; with zero, it tries each request once. */
+    /**
+     * Returns a view with the same connections that retries for another time; with zero, it tries each request once. Closing the view ends
+     * only its own calls.
+     */
     public MoorageApi retryingFor(Duration time) {
         return new MoorageApi(http.retryingFor(time));
     }
@@ -140,7 +143,7 @@ public final class MoorageApi implements AutoCloseable {
             return this;
         }
 
-        /** Sets how long a call is retried while the cluster is unavailable. */
+        /** Sets how long a call is retried while the cluster is unavailable, and waits for a server that is silent. */
         public Builder retryFor(Duration time) {
             retryTime = time;
             return this;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
+import io.moorage.sdk.http.AnswerOrigin;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.RequestBody;
@@ -72,6 +73,12 @@ class RetriesTest {
     private static HttpHandler answer(int status, String body) {
         return exchange -> {
             exchange.getRequestBody().readAllBytes();
+            if (!body.startsWith("<")) {
+                exchange.getResponseHeaders()
+                        .add(
+                                AnswerOrigin.HEADER,
+                                Integer.toString(exchange.getRemoteAddress().getPort()));
+            }
             exchange.sendResponseHeaders(status, body.length());
             exchange.getResponseBody().write(body.getBytes(UTF_8));
             exchange.close();
@@ -136,13 +143,14 @@ class RetriesTest {
                 .isInstanceOf(ApiException.NoSpace.class)
                 .hasMessage("why");
         assertThatThrownBy(() -> api.keys("v").put("k", "")).isInstanceOf(ApiException.Unavailable.class);
-        assertThatThrownBy(() -> api.volumes().list())
+        assertThatThrownBy(() -> api.retryingFor(Duration.ZERO).volumes().list())
                 .hasMessageContaining("is this the address of a Moorage API server?");
     }
 
     private static HttpHandler file(int status, int announced, String sent) {
         return exchange -> {
             exchange.getResponseHeaders().add("X-Moorage-Version", "5");
+            exchange.getResponseHeaders().add("Content-Range", "bytes " + (9 - announced) + "-8/9");
             exchange.sendResponseHeaders(status, announced);
             exchange.getResponseBody().write(sent.getBytes(UTF_8));
             exchange.getResponseBody().flush();

@@ -61,10 +61,15 @@ record BatchFile(
 
     private static final Pattern HEADER_VALUE = Pattern.compile("[ -~]*");
 
-    /** @throws Problem 400 or 413 unless the body is a batch in which each file has a key of its own */
-    static List<BatchFile> parseAll(byte[] body) throws IOException {
+    /** @throws Problem 400 or 413 unless the body is a batch */
+    static FileBatch parse(byte[] body) throws IOException {
         checkTokens(body);
-        List<FileBatch.Item> given = HttpExchange.parse(body, FileBatch.class).files();
+        return HttpExchange.parse(body, FileBatch.class);
+    }
+
+    /** @throws Problem 400 or 413 unless each file has a key of its own */
+    static List<BatchFile> of(FileBatch batch) {
+        List<FileBatch.Item> given = batch.files();
         if (given == null) {
             return List.of();
         }

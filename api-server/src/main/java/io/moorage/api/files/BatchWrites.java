@@ -56,7 +56,11 @@ public final class BatchWrites {
         exchange.requireJson();
         exchange.withBody(MAX_BODY_BYTES, body -> {
             refuseConditions(exchange);
-            Batch batch = new Batch(exchange, BatchFile.parseAll(body));
+            FileBatch sent = BatchFile.parse(body);
+            if (Objects.requireNonNullElse(sent.once(), false)) {
+                FileWrites.requireSession(exchange, "once");
+            }
+            Batch batch = new Batch(exchange, BatchFile.of(sent));
             batch.store();
             exchange.json(200, new FileBatch.Results(batch.results()));
         });
@@ -75,9 +79,11 @@ public final class BatchWrites {
     private static final class Item {
         private final BatchFile file;
         private final BatchedRequest request;
+        private final int position;
         private @Nullable Problem problem;
 
-        Item(BatchFile file, BatchedRequest request) {
+        Item(BatchFile file, BatchedRequest request, int position) {
+            this.position = position;
             this.file = file;
             this.request = request;
         }
@@ -97,10 +103,10 @@ public final class BatchWrites {
         Batch(HttpExchange exchange, List<BatchFile> files) {
             this.exchange = exchange;
             this.volume = exchange.pathParam("volume");
-            this.call = exchange.callOptions();
+            this.call = exchange.onceInSteps(exchange.callOptions());
             for (BatchFile file : files) {
                 BatchedRequest request = new BatchedRequest(exchange, "PUT", volume, file.key());
-                items.put(file.key(), new Item(file, request));
+                items.put(file.key(), new Item(file, request, items.size()));
             }
         }
 
@@ -197,11 +203,21 @@ public final class BatchWrites {
             }
             if (!files.isEmpty()) {
                 store.batches()
-                        .put(files, call, (file, e) -> refuse(file.options().key(), e));
+                        .put(
+                                files,
+                                call,
+                                this::position,
+                                (file, e) -> refuse(file.options().key(), e));
             }
             if (!directories.isEmpty()) {
-                store.batches().putDirectories(directories, call, (directory, e) -> refuse(directory.key(), e));
+                store.batches()
+                        .putDirectories(
+                                directories, call, this::position, (directory, e) -> refuse(directory.key(), e));
             }
+        }
+
+        private int position(String key) {
+            return Objects.requireNonNull(items.get(key)).position;
         }
 
         private void refuse(String key, MoorageException failure) {

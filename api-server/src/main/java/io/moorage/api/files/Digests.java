@@ -7,7 +7,9 @@ import io.moorage.protocol.BulkCrypto;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.security.DigestInputStream;
+import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -74,6 +76,19 @@ final class Digests {
         InputStream computing = body;
         for (MessageDigest digest : running.values()) {
             computing = new DigestInputStream(computing, digest);
+        }
+        return computing;
+    }
+
+    boolean isEmpty() {
+        return running.isEmpty();
+    }
+
+    /** Computes the announced digests of the bytes that are written. */
+    OutputStream sink() {
+        OutputStream computing = OutputStream.nullOutputStream();
+        for (MessageDigest digest : running.values()) {
+            computing = new DigestOutputStream(computing, digest);
         }
         return computing;
     }

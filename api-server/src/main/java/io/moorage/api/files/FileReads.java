@@ -127,6 +127,8 @@ public final class FileReads {
             context.header("X-Moorage-Cold-Bytes", Long.toString(entry.getColdBytes()));
         }
         context.header("X-Moorage-Version", Long.toString(entry.getVersion()));
+        // A gateway may drop Content-Length, or set it to the length of a body that was cut short.
+        context.header("X-Moorage-Size", Long.toString(entry.getSize()));
         context.header("Last-Modified", HttpDates.toHeader(Instant.ofEpochMilli(entry.getModifiedAtMs())));
         for (MetadataItem item : entry.getMetadataList()) {
             context.header(

@@ -118,7 +118,17 @@ public final class FileWrites {
         switch (operation) {
             case "append" -> append(exchange, path, store);
             case "move", "copy" -> moveOrCopy(exchange, path, store, operation.equals("move"));
-            default -> throw Problem.invalid("op '" + operation + "' must be append, move or copy");
+            case "begin-upload" -> {
+                FileUploads upload = new FileUploads(volumes, exchange, path);
+                upload.begin(withOwnership(exchange, path, upload.optionsOfHeaders(metadata(exchange.context()))));
+            }
+            case "upload-part" -> new FileUploads(volumes, exchange, path).putPart();
+            case "complete-upload" -> answer(exchange, path, new FileUploads(volumes, exchange, path).complete());
+            case "abort-upload" -> new FileUploads(volumes, exchange, path).abort();
+            default ->
+                throw Problem.invalid(
+                        "op '" + operation
+                                + "' must be append, move or copy, or begin-upload, upload-part, complete-upload or abort-upload");
         }
     }
 
@@ -184,7 +194,14 @@ public final class FileWrites {
                         .build();
     }
 
-    private static CallOptions once(HttpExchange exchange) {
+    static void requireSession(HttpExchange exchange, String option) {
+        if (exchange.header("X-Moorage-Session").isEmpty()) {
+            throw Problem.invalid(
+                    option + " needs the header X-Moorage-Session, which tells a repetition from a new request");
+        }
+    }
+
+    static CallOptions once(HttpExchange exchange) {
         return exchange.once(exchange.callOptions());
     }
 
@@ -194,7 +211,11 @@ public final class FileWrites {
         Precondition condition = EntityConditions.ofWrite(exchange.context());
         checkNotInSnapshot(exchange, path);
         boolean directory = path.key().isEmpty() || path.key().endsWith("/");
-        if (directory && exchange.flag("recursive")) {
+        boolean isOnce = exchange.query("recursive").equals("once");
+        if (isOnce) {
+            requireSession(exchange, "recursive=once");
+        }
+        if (directory && (isOnce || exchange.flag("recursive"))) {
             deleteTree(exchange, path, store);
         } else if (directory) {
             store.removeDirectory(path.key(), condition, once(exchange));
@@ -218,10 +239,20 @@ public final class FileWrites {
 
     /** Deletes page by page, so it is not atomic. */
     private static void deleteTree(HttpExchange exchange, EntryPath path, FileOperations store) throws IOException {
+        CallOptions call = exchange.onceInSteps(exchange.callOptions());
         long deleted = 0;
+        long step = 0;
         TreeChange page;
         do {
-            page = store.deleteTree(path.key(), DELETE_PAGE, exchange.callOptions());
+            try {
+                page = store.deleteTree(path.key(), DELETE_PAGE, call.atStep(step++));
+            } catch (MoorageException e) {
+                if (deleted == 0) {
+                    throw e;
+                }
+                Problem problem = Problem.of(e).withPossibleEffect();
+                throw problem.status() == 503 ? problem.header("Retry-After", "1") : problem;
+            }
             deleted += page.getEntries();
         } while (page.getMore());
         exchange.json(200, new FileListing.Deleted(deleted));

@@ -8,8 +8,11 @@ import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.CallOptions;
 import io.moorage.client.FileOperations;
+import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeHistory;
 import io.moorage.protocol.PointInTime;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListResponse;
 import java.time.Duration;
 import java.time.Instant;
@@ -35,7 +38,7 @@ public record StateSelector(AuthorizedVolumes volumes, HttpExchange exchange, St
         exchange.authorizer().requireGrants();
         String value = exchange.query(parameter.get());
         long version = switch (parameter.get()) {
-            case "snapshot" -> versionOfSnapshot(value);
+            case "snapshot" -> versionOfSelectedSnapshot(value);
             case "at" -> versionAt("at", value);
             default -> HttpExchange.number("asOf", value, 1, Long.MAX_VALUE);
         };
@@ -110,6 +113,18 @@ public record StateSelector(AuthorizedVolumes volumes, HttpExchange exchange, St
         origin.snapshot().ifPresent(this::versionOfSnapshot);
         origin.at().ifPresent(time -> history().versionAt(time, exchange.headerOptions()));
         return origin;
+    }
+
+    /** With the code not-found, a reader would conclude that its key does not exist. */
+    private long versionOfSelectedSnapshot(String name) {
+        try {
+            return versionOfSnapshot(name);
+        } catch (MoorageException e) {
+            if (e.code() == ErrorCode.ERROR_CODE_NOT_FOUND) {
+                throw new Problem(404, "snapshot-not-found", Reasons.of(e));
+            }
+            throw e;
+        }
     }
 
     private long versionOfSnapshot(String name) {

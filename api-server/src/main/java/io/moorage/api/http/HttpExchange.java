@@ -383,6 +383,11 @@ public final class HttpExchange {
         return new RepeatedRequests(this).bySession(options);
     }
 
+    /** Like {@link #once}, for a handler with several commands. It gives each the same {@link CallOptions#atStep step} in every attempt. */
+    public CallOptions onceInSteps(CallOptions options) {
+        return new RepeatedRequests(this).bySessionInSteps(options);
+    }
+
     public static Consistency consistency(String field, String value) {
         return switch (value.toLowerCase(Locale.ROOT)) {
             case "strong" -> Consistency.CONSISTENCY_STRONG;

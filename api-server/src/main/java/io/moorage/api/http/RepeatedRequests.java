@@ -26,6 +26,9 @@ record RepeatedRequests(HttpExchange exchange) {
     private static final String SESSION = "X-Moorage-Session";
     private static final Pattern VALID_SESSION = Pattern.compile("([!-~]{1,64}) ([1-9]\\d{0,17}) ([01])");
 
+    /** The commands that one request in steps may have. */
+    private static final long MAX_STEPS = 1 << 24;
+
     /** A key stands for one request: another path or body is another request. */
     CallOptions byKeyOrSession(CallOptions options, byte[] body) {
         String key = exchange.context().header(KEY);
@@ -43,6 +46,15 @@ record RepeatedRequests(HttpExchange exchange) {
 
     /** A session has one request at a time, so each number acknowledges all lower ones. */
     CallOptions bySession(CallOptions options) {
+        return bySession(options, 1);
+    }
+
+    /** Gives each number a range of {@link CallOptions#atStep steps}, in a Raft session apart from that of the single commands. */
+    CallOptions bySessionInSteps(CallOptions options) {
+        return bySession(options, MAX_STEPS);
+    }
+
+    private CallOptions bySession(CallOptions options, long steps) {
         String header = exchange.context().header(SESSION);
         if (header == null) {
             return options;
@@ -53,8 +65,9 @@ record RepeatedRequests(HttpExchange exchange) {
                     + "' must be an id of up to 64 characters, the number of the request from 1,"
                     + " and 1 if an earlier attempt may have taken effect or else 0, with blanks between them");
         }
-        UUID session = id(parts.group(1), new byte[0]);
-        long sequence = Long.parseLong(parts.group(2));
+        UUID session = id(parts.group(1) + (steps == 1 ? "" : "\nsteps"), new byte[0]);
+        long number = HttpExchange.number("the number in " + SESSION, parts.group(2), 1, Long.MAX_VALUE / steps);
+        long sequence = (number - 1) * steps + 1;
         return options.withRequest(RequestId.newBuilder()
                 .setClientHigh(session.getMostSignificantBits())
                 .setClientLow(session.getLeastSignificantBits())

@@ -16,6 +16,7 @@ import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.Principal;
 import io.moorage.api.security.RoutePermission;
 import io.moorage.client.MoorageException;
+import io.moorage.sdk.http.AnswerOrigin;
 import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
@@ -132,6 +133,8 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
         String sent = context.header(REQUEST_ID);
         String id = sent != null && VALID_ID.matcher(sent).matches() ? sent : randomId();
         context.header(REQUEST_ID, id);
+        // Proves to clients that this is no answer of a gateway, and tells them whether one is on the way.
+        context.header(AnswerOrigin.HEADER, Integer.toString(context.req().getRemotePort()));
         return id;
     }
 

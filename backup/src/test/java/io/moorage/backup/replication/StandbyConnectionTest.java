@@ -1,6 +1,5 @@
 package io.moorage.backup.replication;
 
-import static io.moorage.testkit.EndlessServer.OK;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
@@ -23,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** A second site whose answers do not end. */
 class StandbyConnectionTest {
+    private static final String OK = EndlessServer.OK + "X-Moorage-Answer: 0\r\n";
     private static final Duration DRIP = Duration.ofMillis(10);
     private static final Duration SHORT = Duration.ofSeconds(1);
 

@@ -105,7 +105,7 @@ public final class LocalClusterClient {
             return kubernetes
                     .of(cluster.kubernetes())
                     .http()
-                    .send(request.maxSilence(KUBERNETES_TIMEOUT), JsonNode.class);
+                    .sendToOther(request.maxSilence(KUBERNETES_TIMEOUT), JsonNode.class);
         } catch (Failure | ApiException caught) {
             Failure e = Failure.from(caught);
             boolean hasEnded = e.exitCode() == ExitCode.UNAVAILABLE

@@ -70,7 +70,9 @@ public final class ChangeCommands {
         private long remove(MoorageApi api, RemotePath path) {
             long removed = !path.isDirectory() && path.files(api).delete(path.key()) ? 1 : 0;
             if (recursive && path.mayBeDirectory()) {
-                removed += path.files(api).deleteTree(path.directory().key());
+                removed += path.isVolume()
+                        ? path.files(api).deleteAll()
+                        : path.files(api).deleteTree(path.directory().key());
             }
             if (removed == 0 && !force) {
                 boolean directory = !recursive && new RemoteFiles(api).isDirectory(path);

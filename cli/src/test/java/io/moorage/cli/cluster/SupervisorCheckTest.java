@@ -9,6 +9,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.rest.Clients;
+import io.moorage.sdk.http.AnswerOrigin;
 import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.Endpoint;
@@ -77,6 +78,10 @@ class SupervisorCheckTest {
     @Test
     void otherRequestsSucceedWithOneWarning() throws IOException {
         ApiClient client = client(exchange -> {
+            exchange.getResponseHeaders()
+                    .add(
+                            AnswerOrigin.HEADER,
+                            Integer.toString(exchange.getRemoteAddress().getPort()));
             exchange.sendResponseHeaders(200, 2);
             exchange.getResponseBody().write("{}".getBytes(UTF_8));
             exchange.close();

@@ -13,6 +13,7 @@ import io.moorage.protocol.v1.SubmitRequest;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -28,17 +29,28 @@ public final class CommandBatches {
         this.calls = calls;
     }
 
+    /** Like the other {@code submit}, for options without a request. */
+    public void submit(
+            VolumeRef volume,
+            List<Command.Builder> commands,
+            CallOptions options,
+            ObjIntConsumer<MoorageException> onFailure) {
+        submit(volume, commands, options, index -> index, onFailure);
+    }
+
     /**
      * Applies each command once, in no particular order.
      *
      * @param commands all but their volume
      * @param options without an idempotency key; the deadline applies to the retries of each command
+     * @param steps gives the {@link CallOptions#atStep step} of each index, if the options have a request
      * @param onFailure takes the failure of a command and its index; may throw to end the call. The command may have taken effect
      */
     public void submit(
             VolumeRef volume,
             List<Command.Builder> commands,
             CallOptions options,
+            IntUnaryOperator steps,
             ObjIntConsumer<MoorageException> onFailure) {
         CallOptions effective = options.withDefaultConsistency(volume.consistency());
         List<Command> built = commands.stream()
@@ -46,8 +58,12 @@ public final class CommandBatches {
                         each.setVolumeId(volume.id()).setFence(options.fence()).build())
                 .toList();
         ClientSession session = calls.session(volume.group());
-        List<ClientSession.Request> requests =
-                built.stream().map(each -> session.begin()).toList();
+        List<ClientSession.Request> requests = IntStream.range(0, built.size())
+                .mapToObj(i -> options.atStep(steps.applyAsInt(i))
+                        .request()
+                        .map(ClientSession::resume)
+                        .orElseGet(session::begin))
+                .toList();
         try {
             BitSet applied = attempt(servingGroup(volume, built), built, requests);
             for (int i = applied.nextClearBit(0); i < built.size(); i = applied.nextClearBit(i + 1)) {

@@ -9,6 +9,7 @@ import io.moorage.protocol.Reasons;
 import io.moorage.protocol.tls.CaCertificates;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountResponse;
+import io.moorage.sdk.http.AnswerOrigin;
 import io.moorage.sdk.http.ApiConnection;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ConnectionPool;
@@ -49,11 +50,10 @@ public final class HttpTransport implements Transport {
             pool.open(connection);
             stage = Stage.SENT;
             int status = post(connection, attempt);
-            stage = status == 200 || status == 500 ? Stage.ANSWERED : Stage.SENT;
-            if (status != 200) {
-                byte[] problem = connection.body().readNBytes(MAX_PROBLEM_BYTES);
-                throw new Failure(ApiException.of(status, problem, "").getMessage(), stage, status, false);
+            if (status != 200 || !connection.origin().isMoorage()) {
+                throw refusal(status, connection);
             }
+            stage = Stage.ANSWERED;
             MountResponse response = read(attempt, connection);
             isRead = true;
             return response;
@@ -61,10 +61,21 @@ public final class HttpTransport implements Transport {
             throw new Failure("the CA certificates cannot be read: " + Reasons.of(e), stage, 0, false);
         } catch (IOException e) {
             boolean timedOut = connection.wasStuck() && !attempt.waiter().hasGivenUp();
-            throw new Failure(timedOut ? "no answer in time" : Reasons.of(e), stage, 0, timedOut);
+            String reason = connection.isPeerDead() ? "its machine acknowledges no packets" : Reasons.of(e);
+            throw new Failure(timedOut ? "no answer in time" : reason, stage, 0, timedOut);
         } finally {
             pool.release(connection, isRead);
         }
+    }
+
+    /** The answer of a gateway is no refusal, whatever its status: the cluster may have carried the call out, or may do so later. */
+    private static Failure refusal(int status, ApiConnection connection) throws IOException {
+        boolean hasProblem = status >= 300 && connection.origin() != AnswerOrigin.OTHER_REQUEST;
+        ApiException error =
+                ApiException.of(status, hasProblem ? connection.body().readNBytes(MAX_PROBLEM_BYTES) : new byte[0], "");
+        return error.isFromMoorage()
+                ? new Failure(error.getMessage(), status == 500 ? Stage.ANSWERED : Stage.SENT, status, false)
+                : new Failure(error.getMessage(), Stage.SENT, 0, false);
     }
 
     /** Posts the message with its length before it, and the payload after it. Returns the status. */

@@ -1,32 +1,30 @@
 package io.moorage.sdk.http;
 
+import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JavaType;
 import io.moorage.sdk.model.Items;
 import io.moorage.sdk.model.Wire;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
-import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests of the REST API. Calls block, and fail with {@link ApiException}. Thread-safe.
  *
- * <p>A request is retried while the cluster is unavailable: after status 429, 502, 503 and 504, and after a broken connection. A request that
- * is not idempotent is retried only if it cannot have taken effect. Waiting for a rate limit does not count while other requests of this
- * client succeed.
+ * <p>A request is retried while the cluster is unavailable: after status 429 and 503, a broken connection, and an answer that is not
+ * from Moorage. A request that is not idempotent is retried only if it cannot have taken effect. Waiting for a rate limit does not count
+ * while other requests of this client succeed.
  */
 @NullMarked
 public final class ApiClient implements AutoCloseable {
-    private static final int MAX_PROBLEM_BYTES = 64 << 10;
+
     private static final int MAX_JSON_BYTES = 256 << 20;
 
     /** A successful response. Status 202 means that the server has accepted a change which is not in effect yet. */
@@ -42,29 +40,69 @@ public final class ApiClient implements AutoCloseable {
         T read(ApiResponse response) throws IOException;
     }
 
+    /** What a client and its views have learnt of the servers. */
+    static final class History {
+        final AtomicLong successes = new AtomicLong();
+
+        /** By anything, also by a gateway. */
+        volatile boolean hasBeenAnswered;
+
+        /** Of the latest answer of an API server. */
+        volatile AnswerOrigin origin = AnswerOrigin.UNKNOWN;
+    }
+
     private final Endpoint.Source source;
     private final ClientSettings settings;
     private final WatchedPool pool;
     private final WriteSessions sessions;
-    private final AtomicLong successes = new AtomicLong();
-    private volatile boolean hasBeenAnswered;
+    private final History history;
+    private final @Nullable ApiClient parent;
+    private volatile boolean isClosed;
 
     public ApiClient(Endpoint.Source source, ClientSettings settings) {
-        this(source, settings, new WatchedPool(settings.trust()), new WriteSessions());
-    }
-
-    private ApiClient(Endpoint.Source source, ClientSettings settings, WatchedPool pool, WriteSessions sessions) {
         this.source = source;
         this.settings = settings;
-        this.pool = pool;
-        this.sessions = sessions;
+        this.pool = new WatchedPool(settings.trust());
+        this.sessions = new WriteSessions();
+        this.history = new History();
+        this.parent = null;
     }
 
-    /** Returns a client with the same connections that retries for another time; with zero, it tries each request once. */
+    private ApiClient(ApiClient parent, ClientSettings settings) {
+        this.source = parent.source;
+        this.settings = settings;
+        this.pool = parent.pool;
+        this.sessions = parent.sessions;
+        this.history = parent.history;
+        this.parent = parent;
+    }
+
+    /**
+     * Returns a view with the same connections that retries for another time; with zero, it tries each request once. Closing the view ends
+     * only its own calls.
+     */
     public ApiClient retryingFor(Duration time) {
-        ApiClient other = new ApiClient(source, settings.withRetryTime(time), pool, sessions);
-        other.hasBeenAnswered = hasBeenAnswered;
-        return other;
+        return new ApiClient(this, settings.withRetryTime(time));
+    }
+
+    public Duration retryTime() {
+        return settings.retryTime();
+    }
+
+    Endpoint.Source source() {
+        return source;
+    }
+
+    ClientSettings settings() {
+        return settings;
+    }
+
+    WatchedPool pool() {
+        return pool;
+    }
+
+    History history() {
+        return history;
     }
 
     public String url() {
@@ -77,6 +115,28 @@ public final class ApiClient implements AutoCloseable {
 
     public <T> Answer<T> exchange(ApiRequest request, Class<T> type) {
         return call(request, response -> new Answer<>(response.status(), parse(response, type)));
+    }
+
+    /**
+     * Sends a request that the servers of former releases refuse as invalid.
+     *
+     * @param waitsForUpgrade whether to retry until a server of this release answers
+     * @throws ApiException.Unavailable with the code {@link ApiException#FORMER_RELEASE} if the server is of a former one
+     */
+    public <T> T callNew(ApiRequest request, boolean waitsForUpgrade, Reader<T> reader) {
+        if (!waitsForUpgrade && history.origin == AnswerOrigin.FORMER_RELEASE) {
+            throw ApiException.formerRelease(url());
+        }
+        return call(
+                request,
+                reader,
+                waitsForUpgrade ? ApiCall.Server.AWAITS_CURRENT : ApiCall.Server.CURRENT,
+                Duration.ZERO);
+    }
+
+    /** Sends a request to a server that is not Moorage, such as Kubernetes, and believes whatever answers. */
+    public <T> T sendToOther(ApiRequest request, Class<T> type) {
+        return call(request, response -> parse(response, type), ApiCall.Server.OTHER, Duration.ZERO);
     }
 
     /** Sends a request, and ignores the body of its answer. */
@@ -108,29 +168,35 @@ public final class ApiClient implements AutoCloseable {
      * deleted the thing.
      */
     public <T> Optional<T> delete(ApiRequest request, Class<T> type) {
+        Reader<Optional<T>> reader = response -> {
+            if (response.status() != 204) {
+                return Optional.of(parse(response, type));
+            }
+            response.transferTo(OutputStream.nullOutputStream());
+            return Optional.empty();
+        };
+        ApiCall<Optional<T>> call = new ApiCall<>(this, request, reader, ApiCall.Server.ANY_RELEASE, Duration.ZERO);
         try {
-            return call(request, response -> {
-                if (response.status() != 204) {
-                    return Optional.of(parse(response, type));
-                }
-                response.transferTo(OutputStream.nullOutputStream());
-                return Optional.empty();
-            });
+            return call.run(sessions);
         } catch (ApiException.NotFound e) {
-            if (e.mayHaveTakenEffect()) {
+            if (call.isInDoubt()) {
                 return Optional.empty();
             }
             throw e;
         }
     }
 
-    private static <T> T parse(ApiResponse response, Class<T> type) throws IOException {
+    /** Reads a body of JSON. One that is cut short fails like a broken connection. */
+    public static <T> T parse(ApiResponse response, Class<T> type) throws IOException {
         return parse(response, Wire.JSON.constructType(type));
     }
 
     @SuppressWarnings("TypeParameterUnusedInFormals") // The JavaType stands for T.
     private static <T> T parse(ApiResponse response, JavaType type) throws IOException {
         byte[] json = response.readNBytes(MAX_JSON_BYTES);
+        if (json.length == 0) {
+            throw new EOFException("the answer has no body");
+        }
         try {
             T value = Wire.JSON.readValue(json, type);
             if (value != null) {
@@ -138,6 +204,10 @@ public final class ApiClient implements AutoCloseable {
             }
             throw notOurs(null);
         } catch (JsonProcessingException e) {
+            if ((e instanceof JsonParseException || e.getCause() instanceof JsonParseException)
+                    && json.length < MAX_JSON_BYTES) {
+                throw new IOException("the JSON of the answer is incomplete", e);
+            }
             throw notOurs(e);
         }
     }
@@ -148,181 +218,29 @@ public final class ApiClient implements AutoCloseable {
     }
 
     public <T> T call(ApiRequest request, Reader<T> reader) {
-        if (request.sessionScope().isEmpty()) {
-            return new Call<>(request, reader, null).run();
-        }
-        WriteSessions.Session session = sessions.take(request.sessionScope());
-        try {
-            return new Call<>(request, reader, session).run();
-        } finally {
-            sessions.giveBack(request.sessionScope(), session);
-        }
+        return resume(request, reader, Duration.ZERO);
     }
 
-    /** Closes the connections, and ends the running calls. */
+    /** Like {@link #call}, for the rest of a transfer that has used a part of the retry time. */
+    public <T> T resume(ApiRequest request, Reader<T> reader, Duration spent) {
+        return call(request, reader, ApiCall.Server.ANY_RELEASE, spent);
+    }
+
+    private <T> T call(ApiRequest request, Reader<T> reader, ApiCall.Server expected, Duration spent) {
+        return new ApiCall<>(this, request, reader, expected, spent).run(sessions);
+    }
+
+    /** Whether this client is closed, or the one of which it is a view. */
+    public boolean isClosed() {
+        return isClosed || (parent != null && parent.isClosed());
+    }
+
+    /** Ends the running calls and the open streams. Closes the connections, unless this is a view. */
     @Override
     public void close() {
-        pool.close();
-    }
-
-    /** The attempts of one request. */
-    private final class Call<T> {
-        private final ApiRequest request;
-        private final Reader<T> reader;
-        private final WriteSessions.@Nullable Session session;
-        private final RetryBudget budget = new RetryBudget(settings.retryTime());
-        private long seenSuccesses = successes.get();
-        private boolean mayHaveTakenEffect;
-        private boolean hasRenewed;
-        private long retryAfterSeconds;
-
-        Call(ApiRequest request, Reader<T> reader, WriteSessions.@Nullable Session session) {
-            this.request = request;
-            this.reader = reader;
-            this.session = session;
-        }
-
-        T run() {
-            while (true) {
-                checkWanted();
-                settings.guard().check(request, mayHaveTakenEffect);
-                Endpoint server = source.current();
-                Attempt attempt = new Attempt(
-                        pool,
-                        settings,
-                        session == null ? request : session.number(request, mayHaveTakenEffect),
-                        () -> PacedUploads.extraSilence(request, this::limitsAt));
-                long startedNanos = System.nanoTime();
-                retryAfterSeconds = 0;
-                ApiException failure;
-                ApiResponse response = null;
-                T result = null;
-                try {
-                    response = attempt.send(server);
-                    hasBeenAnswered = true;
-                    if (response.status() / 100 == 2) {
-                        result = reader.read(response);
-                        successes.incrementAndGet();
-                        return result;
-                    }
-                    failure = refusal(response, server);
-                } catch (IOException e) {
-                    failure = breakdown(attempt, server, e);
-                } finally {
-                    if (response != null && !response.equals(result)) {
-                        response.close();
-                    }
-                }
-                pause(failure, Duration.ofNanos(System.nanoTime() - startedNanos));
-            }
-        }
-
-        private PacedUploads.Limited limitsAt(String path) {
-            return retryingFor(Duration.ZERO).send(ApiRequest.of("GET", path), PacedUploads.Limited.class);
-        }
-
-        private void checkWanted() {
-            if (pool.isClosed() || Thread.currentThread().isInterrupted()) {
-                throw last(ApiException.failed(pool.isClosed() ? "the client is closed" : "interrupted", null));
-            }
-        }
-
-        /** Returns an error that is worth a retry, and throws others. */
-        private ApiException refusal(ApiResponse response, Endpoint server) {
-            byte[] body;
-            try {
-                body = response.readNBytes(MAX_PROBLEM_BYTES);
-            } catch (IOException e) {
-                body = new byte[0];
-            }
-            int status = response.status();
-            ApiException refusal = ApiException.of(
-                    status, body, response.header("X-Request-Id").orElse(""));
-            // A proxy cannot tell what has become of the request. Neither can the server after a bug.
-            boolean isOfProxy = refusal.code().startsWith("http-") && status >= 500;
-            noteDoubt(refusal.mayHaveTakenEffect() || isOfProxy || status == 500);
-            if (status == 401) {
-                if (!hasRenewed && !source.renewed().equals(server)) {
-                    hasRenewed = true;
-                    return refusal;
-                }
-                throw last(refusal.withMessage((server.authorization().isEmpty()
-                                ? server + " requires credentials"
-                                : server + " refuses the credentials: " + refusal.getMessage())
-                        + "; " + server.remedy()));
-            }
-            if (status == 403 && !settings.hints().forbidden().isEmpty()) {
-                throw last(refusal.withMessage(
-                        refusal.getMessage() + "; " + settings.hints().forbidden()));
-            }
-            boolean isTemporary = status == 429 || status == 502 || status == 503 || (status == 504 && isOfProxy);
-            if (!isTemporary || refusal.code().equals("outcome-unknown")) {
-                throw last(refusal);
-            }
-            retryAfterSeconds = response.header("Retry-After")
-                    .filter(value -> value.matches("\\d{1,6}"))
-                    .map(Long::parseLong)
-                    .orElse(0L);
-            if (status == 429 && successes.get() != seenSuccesses) {
-                // Parallel transfers compete for the limit, and this one has lost so far.
-                seenSuccesses = successes.get();
-                budget.refill();
-            }
-            return refusal;
-        }
-
-        /** Returns an error that is worth a retry, and throws others. */
-        private ApiException breakdown(Attempt attempt, Endpoint server, IOException cause) {
-            noteDoubt(attempt.hasLeft());
-            checkWanted();
-            String reason = attempt.explain(cause);
-            // Other idle connections may lead to the same dead server.
-            pool.connections.closeIdle();
-            if (attempt.hasLeft()) {
-                return ApiException.unavailable("the connection to " + server + " broke: " + reason, cause);
-            }
-            if (cause instanceof SSLHandshakeException && cause.getCause() instanceof CertificateException) {
-                throw last(ApiException.unavailable(
-                        "the certificate of " + server + " is not trusted: " + reason + "; "
-                                + settings.hints().untrusted(),
-                        cause));
-            }
-            ApiException silence = ApiException.unavailable(
-                    "no API server answers at " + server
-                            + (cause instanceof SSLException ? " with TLS (" + reason + ")" : "") + "; "
-                            + settings.hints().unreachable(),
-                    cause);
-            if (!hasBeenAnswered && !settings.waitsForFirstAnswer()) {
-                throw last(silence);
-            }
-            return silence;
-        }
-
-        private void noteDoubt(boolean isInDoubt) {
-            mayHaveTakenEffect |= isInDoubt && !request.method().equals("GET");
-        }
-
-        private void pause(ApiException failure, Duration elapsed) {
-            if (mayHaveTakenEffect && !request.idempotent()) {
-                throw failure.with(
-                        failure.getMessage() + "; the request may have taken effect: check before you repeat it", true);
-            }
-            OptionalLong millis = budget.recordFailure(elapsed, retryAfterSeconds);
-            if (millis.isEmpty() || !request.body().isRepeatable()) {
-                throw last(failure);
-            }
-            try {
-                Thread.sleep(millis.getAsLong());
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw last(failure);
-            }
-        }
-
-        /** Marks the error that ends the call. A group's refusal of a numbered write is the result of all its attempts. */
-        private ApiException last(ApiException failure) {
-            boolean isSettled = session != null && failure instanceof ApiException.ConditionFailed;
-            return failure.with(failure.getMessage(), mayHaveTakenEffect && !isSettled);
+        isClosed = true;
+        if (parent == null) {
+            pool.close();
         }
     }
 }

@@ -11,6 +11,7 @@ import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 import javax.net.ssl.SSLContext;
@@ -92,14 +93,14 @@ public final class ApiConnection {
                 @Override
                 protected InputStream createContentInputStream(
                         long length, SessionInputBuffer buffer, InputStream stream) {
-                    SocketChannel plain = socket.getChannel();
+                    SocketChannel plain = endpoint.isEncrypted() ? null : socket.getChannel();
                     return length > 0 && plain != null
                             ? new PlainBody(length, buffer, stream, plain)
                             : super.createContentInputStream(length, buffer, stream);
                 }
             };
 
-    /** Has a channel if it is connected without TLS. */
+    /** Below TLS. It has a channel, unless a proxy tunnels it. */
     private volatile Socket socket = new Socket(Proxy.NO_PROXY);
 
     private final Endpoint endpoint;
@@ -114,6 +115,14 @@ public final class ApiConnection {
     private volatile boolean isWaiting;
     private volatile long lastActivity = System.nanoTime();
     private volatile boolean wasStuck;
+    private volatile boolean isPeerDead;
+    private volatile boolean isClosed;
+    private volatile @Nullable PeerWatch peer;
+    private PeerWatch.Patience patience = PeerWatch.Patience.SHORT;
+    private AnswerOrigin origin = AnswerOrigin.UNKNOWN;
+
+    /** The proxy that gets the requests in plain HTTP, if there is one. */
+    private @Nullable InetSocketAddress httpProxy;
 
     ApiConnection(Endpoint endpoint) {
         this.endpoint = endpoint;
@@ -127,6 +136,7 @@ public final class ApiConnection {
 
     void begin(LongPredicate limit) {
         givesUp = limit;
+        patience = PeerWatch.Patience.SHORT;
         isReusable = false;
         setWaiting(true);
     }
@@ -146,25 +156,44 @@ public final class ApiConnection {
         return wasStuck;
     }
 
+    /** Whether the pool has closed the connection, because the machine at its other end acknowledges no packets. */
+    public boolean isPeerDead() {
+        return isPeerDead;
+    }
+
+    /** Applies to the next request. */
+    void setPatience(PeerWatch.Patience wanted) {
+        patience = wanted;
+    }
+
+    Optional<InetSocketAddress> httpProxy() {
+        return Optional.ofNullable(httpProxy);
+    }
+
+    /** Tells who has sent the last response. */
+    public AnswerOrigin origin() {
+        return origin;
+    }
+
     /** The context is null for plain HTTP. */
     void connect(@Nullable SSLContext tls, Proxy proxy) throws IOException {
-        int port = server.getPort() >= 0 ? server.getPort() : tls == null ? 80 : 443;
-        String host = server.getHost().replaceAll("[\\[\\]]", "");
-        InetSocketAddress address = proxy.type() == Proxy.Type.DIRECT
-                ? new InetSocketAddress(host, port)
-                : InetSocketAddress.createUnresolved(host, port);
-        if (tls == null && proxy.type() != Proxy.Type.SOCKS) {
-            socket = SocketChannel.open().socket();
-            if (proxy.address() instanceof InetSocketAddress via) {
-                address = new InetSocketAddress(via.getHostString(), via.getPort());
-                pathPrefix = endpoint.url();
-            }
+        int port = endpoint.port();
+        String host = endpoint.host().replaceAll("[\\[\\]]", "");
+        setWaiting(true);
+        if (proxy.type() == Proxy.Type.DIRECT) {
+            race(host, port);
+        } else if (tls == null && proxy.type() == Proxy.Type.HTTP && proxy.address() instanceof InetSocketAddress via) {
+            race(via.getHostString(), via.getPort());
+            pathPrefix = endpoint.url();
+            httpProxy = via;
         } else {
             socket = new Socket(proxy);
+            socket.connect(InetSocketAddress.createUnresolved(host, port), (int) CONNECT_TIMEOUT_MS);
         }
-        setWaiting(true);
+        if (isClosed) {
+            throw new IOException("the attempt to connect was ended");
+        }
         socket.setTcpNoDelay(true);
-        socket.connect(address, (int) CONNECT_TIMEOUT_MS);
         if (tls == null) {
             http.bind(socket);
         } else {
@@ -181,6 +210,13 @@ public final class ApiConnection {
         isOpen = true;
     }
 
+    private void race(String host, int port) throws IOException {
+        socket = ConnectRace.to(host, port)
+                .run(CONNECT_TIMEOUT_MS, () -> isClosed)
+                .socket();
+        peer = new PeerWatch(socket, patience);
+    }
+
     /**
      * Sends a request, and returns the head of its response. The caller reads the {@link #body}.
      *
@@ -194,6 +230,15 @@ public final class ApiConnection {
             request.addHeader("Authorization", endpoint.authorization());
         }
         headers.forEach(request::addHeader);
+        if (!request.containsHeader(AnswerOrigin.REQUEST_ID)) {
+            request.addHeader(AnswerOrigin.REQUEST_ID, AnswerOrigin.newRequestId());
+        }
+        // Without this header, a gateway may use any coding (RFC 9110, §12.5.3).
+        request.setHeader("Accept-Encoding", "identity");
+        PeerWatch watch = peer;
+        if (watch != null) {
+            watch.setPatience(patience);
+        }
         if (length < 0) {
             request.addHeader("Transfer-Encoding", "chunked");
         } else if (length > 0 || !method.equals("GET")) {
@@ -201,7 +246,11 @@ public final class ApiConnection {
         }
         request.setEntity(new EntityTemplate(length, null, null, out -> write(content, out)));
         try {
-            return exchange(request, length != 0);
+            ClassicHttpResponse head = exchange(request, length != 0);
+            origin = AnswerOrigin.of(
+                    head, path, request.getFirstHeader(AnswerOrigin.REQUEST_ID).getValue(), socket.getLocalPort());
+            isReusable &= origin != AnswerOrigin.OTHER_REQUEST;
+            return head;
         } catch (HttpException e) {
             throw new IOException(e);
         }
@@ -326,7 +375,7 @@ public final class ApiConnection {
     }
 
     boolean isReusable() {
-        return isReusable && !wasStuck;
+        return isReusable && !isClosed;
     }
 
     /** Whether the server has closed this idle connection. Takes a millisecond. */
@@ -342,16 +391,22 @@ public final class ApiConnection {
         return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - lastActivity);
     }
 
-    /** Closing is the only way to end a blocked write to a socket. */
-    void closeIfStuck() {
-        if (givesUp.test(isWaiting ? silentMs() : 0)) {
+    /** Closing is the only way to end a blocked write to a socket. Returns whether the connection is closed. */
+    boolean closeIfStuck() {
+        long silentMs = isWaiting ? silentMs() : 0;
+        PeerWatch watch = peer;
+        if (givesUp.test(silentMs)) {
             wasStuck = true;
             close();
+        } else if (watch != null && watch.isDead(lastActivity, silentMs)) {
+            isPeerDead = true;
+            close();
         }
+        return isClosed;
     }
 
     void close() {
-        isReusable = false;
+        isClosed = true;
         try {
             socket.close();
         } catch (IOException e) {

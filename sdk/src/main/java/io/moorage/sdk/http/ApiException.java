@@ -16,7 +16,15 @@ public class ApiException extends RuntimeException {
     private static final long serialVersionUID = 1L;
     private static final int MAX_DETAIL_LENGTH = 2000;
 
-    private final transient ProblemDocument problem;
+    private static final String MOORAGE = "https://moorage.io/problems/";
+
+    /** Begins the code of an answer that no API server has sent. */
+    private static final String FOREIGN = "http-";
+
+    /** The code of a request that the server cannot carry out, because it is of a former release. */
+    public static final String FORMER_RELEASE = "former-release";
+
+    private final ProblemDocument problem;
 
     private ApiException(ProblemDocument problem, @Nullable Throwable cause) {
         super(problem.detail(), cause);
@@ -96,7 +104,7 @@ public class ApiException extends RuntimeException {
         }
     }
 
-    /** The cluster has not answered, or a rate limit has applied, for the whole retry time. See {@link #mayHaveTakenEffect}. */
+    /** The cluster has not answered, only a gateway has, or a rate limit has applied, for the whole retry time. See {@link #mayHaveTakenEffect}. */
     public static final class Unavailable extends ApiException {
         private static final long serialVersionUID = 1L;
 
@@ -115,6 +123,12 @@ public class ApiException extends RuntimeException {
         return new Unavailable(local("unavailable", message), cause);
     }
 
+    /** Describes an answer that has another version than the request has demanded. */
+    public static ApiException conditionFailed(String message, long currentVersion) {
+        return new ConditionFailed(
+                new ProblemDocument("precondition-failed", "", 412, message, "", "", currentVersion, null, null), null);
+    }
+
     /** Describes a failure of this client that has no subclass. */
     public static ApiException failed(String message, @Nullable Throwable cause) {
         return new ApiException(local("failed", message), cause);
@@ -124,26 +138,46 @@ public class ApiException extends RuntimeException {
         return new ProblemDocument(code, "", 0, message, "", "", null, null, null);
     }
 
-    /** Reads a response with an error status. Its body may also be the page of a proxy, or a Status of Kubernetes. */
+    /**
+     * Reads a response that is no success of Moorage. Unless its body is a problem document of an API server, it says nothing about the
+     * volume: the result is then {@link Invalid}, {@link Denied} or {@link Unavailable}, with a code such as http-404.
+     */
     public static ApiException of(int status, byte[] body, String requestId) {
-        ProblemDocument sent = local("", "");
+        return read(status, body, requestId, FOREIGN);
+    }
+
+    /** Like {@link #of(int, byte[], String)}, for a response whose status is known to be true, such as a Status of Kubernetes. */
+    static ApiException ofTrusted(int status, byte[] body, String requestId) {
+        return read(status, body, requestId, "status-");
+    }
+
+    private static ApiException read(int status, byte[] body, String requestId, String otherCode) {
+        ProblemDocument sent = local(otherCode + status, "");
         try {
             JsonNode json = Wire.JSON.readTree(body);
-            if (json.has("type")) {
-                sent = Wire.JSON.treeToValue(json, ProblemDocument.class);
-            } else {
-                sent = local("", json.path("message").asText(json.path("reason").asText("")));
-            }
+            sent = json.path("type").asText().startsWith(MOORAGE)
+                    ? Wire.JSON.treeToValue(json, ProblemDocument.class)
+                    : local(
+                            sent.type(),
+                            json.path("message")
+                                    .asText(json.path("detail")
+                                            .asText(json.path("reason").asText(""))));
         } catch (IOException e) {
             // The status has to suffice.
         }
-        String detail = sent.detail().isEmpty() ? "the server answered with HTTP status " + status : sent.detail();
+        String detail = sent.detail().length() > MAX_DETAIL_LENGTH
+                ? sent.detail().substring(0, MAX_DETAIL_LENGTH) + "…"
+                : sent.detail();
+        if (sent.type().startsWith(FOREIGN)) {
+            detail = "the answer with HTTP status " + status + (detail.isEmpty() ? "" : " (" + detail + ")")
+                    + " is not from Moorage; check the gateway, or is this the address of a Moorage API server?";
+        }
         return of(
                 new ProblemDocument(
-                        sent.type().isEmpty() ? "http-" + status : sent.type(),
+                        sent.type(),
                         sent.title(),
                         status,
-                        detail.length() > MAX_DETAIL_LENGTH ? detail.substring(0, MAX_DETAIL_LENGTH) + "…" : detail,
+                        detail.isEmpty() ? "the server answered with HTTP status " + status : detail,
                         sent.instance(),
                         sent.requestId().isEmpty() ? requestId : sent.requestId(),
                         sent.currentVersion(),
@@ -152,11 +186,26 @@ public class ApiException extends RuntimeException {
                 null);
     }
 
+    static ApiException formerRelease(String server) {
+        return new Unavailable(
+                local(
+                        FORMER_RELEASE,
+                        server + " is of a former release, which lacks this operation; upgrade all API servers"),
+                null);
+    }
+
     private static ApiException of(ProblemDocument problem, @Nullable Throwable cause) {
+        if (problem.type().startsWith(FOREIGN)) {
+            return switch (problem.status()) {
+                case 400, 411, 413, 414, 431 -> new Invalid(problem, cause);
+                case 401, 403, 407 -> new Denied(problem, cause);
+                default -> new Unavailable(problem, cause);
+            };
+        }
         return switch (problem.status()) {
             case 0 ->
                 switch (problem.type()) {
-                    case "unavailable" -> new Unavailable(problem, cause);
+                    case "unavailable", FORMER_RELEASE -> new Unavailable(problem, cause);
                     case "invalid-argument" -> new Invalid(problem, cause);
                     default -> new ApiException(problem, cause);
                 };
@@ -177,10 +226,23 @@ public class ApiException extends RuntimeException {
         return with(message, mayHaveTakenEffect());
     }
 
+    /** Returns the same failure of a step that cannot have changed what the caller has asked for. */
+    public final ApiException withoutEffect() {
+        return with(getMessage(), false);
+    }
+
+    final ApiException withCode(String code) {
+        return with(MOORAGE + code, getMessage(), mayHaveTakenEffect());
+    }
+
     final ApiException with(String message, boolean mayHaveTakenEffect) {
+        return with(problem.type(), message, mayHaveTakenEffect);
+    }
+
+    private ApiException with(String type, String message, boolean mayHaveTakenEffect) {
         return of(
                 new ProblemDocument(
-                        problem.type(),
+                        type,
                         problem.title(),
                         problem.status(),
                         message,
@@ -205,6 +267,15 @@ public class ApiException extends RuntimeException {
     /** Returns the kind of the error, such as volume-not-found or quota-exceeded. */
     public final String code() {
         return problem.type().substring(problem.type().lastIndexOf('/') + 1);
+    }
+
+    /** Whether an API server has sent this error, and not a gateway or this client. */
+    public final boolean isFromMoorage() {
+        return problem.type().startsWith(MOORAGE);
+    }
+
+    final boolean isForeign() {
+        return problem.type().startsWith(FOREIGN);
     }
 
     /** Returns the id of the request in the server's log; "" if it is not known. */

@@ -27,7 +27,7 @@ public record ApiRequest(
         boolean idempotent,
         String sessionScope,
         Duration maxSilence) {
-    private static final Duration DEFAULT_MAX_SILENCE = Duration.ofSeconds(60);
+    static final Duration DEFAULT_MAX_SILENCE = Duration.ofSeconds(60);
 
     /** Creates an idempotent request without a body. */
     public static ApiRequest of(String method, String path) {
@@ -104,6 +104,15 @@ public record ApiRequest(
     /** Makes the request take effect once, however often it is sent. It must be one command of this volume. */
     public ApiRequest onceIn(String volume) {
         return new ApiRequest(method, path, headers, body, true, volume, maxSilence);
+    }
+
+    /** Like {@link #onceIn}, for a request of several commands. The server numbers those apart from single ones. */
+    public ApiRequest onceInStepsIn(String volume) {
+        return onceIn(volume + "/steps");
+    }
+
+    boolean isRead() {
+        return method.equals("GET") || method.equals("HEAD");
     }
 
     public ApiRequest maxSilence(Duration newMaxSilence) {

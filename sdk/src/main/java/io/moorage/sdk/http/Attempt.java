@@ -3,45 +3,48 @@ package io.moorage.sdk.http;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
-import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** Sends a request once. It waits as long as bytes move, because a timeout for the whole exchange would break large transfers. */
 @NullMarked
 final class Attempt {
+    /** A part of an upload is repeated as readily as a small request. */
+    private static final long CHEAP_BODY_BYTES = 8 << 20;
 
+    private final ApiClient client;
     private final WatchedPool pool;
-    private final ClientSettings settings;
     private final ApiRequest request;
-    private final Supplier<Duration> extraSilence;
+    private final SilenceLimit silence;
     private final Thread caller = Thread.currentThread();
     private @Nullable ApiConnection connection;
     private @Nullable InputStream source;
     private long sent;
-    private volatile boolean hasHead;
+    private volatile @Nullable ApiResponse response;
     private volatile @Nullable RuntimeException objection;
 
-    /** Only the thread of the pool uses it. */
-    private @Nullable CompletableFuture<Duration> extra;
-
-    /** The extra silence is asked for when the usual one is over, on a thread of its own. */
-    Attempt(WatchedPool pool, ClientSettings settings, ApiRequest request, Supplier<Duration> extraSilence) {
-        this.pool = pool;
-        this.settings = settings;
+    Attempt(ApiClient client, ApiRequest request, SilenceLimit silence) {
+        this.client = client;
+        this.pool = client.pool();
         this.request = request;
-        this.extraSilence = extraSilence;
+        this.silence = silence;
     }
 
-    ApiResponse send(Endpoint server) throws IOException {
-        Map<String, String> headers = new TreeMap<>(request.headers());
-        headers.put("User-Agent", settings.userAgent());
+    /** @param followsDoubt whether an earlier attempt may have taken effect */
+    ApiResponse send(Endpoint server, boolean followsDoubt) throws IOException {
+        Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        String deadline = silence.serverDeadlineMs();
+        if (deadline != null) {
+            headers.put("X-Deadline-Ms", deadline);
+        }
+        headers.putAll(request.headers());
+        headers.put("User-Agent", client.settings().userAgent());
         long size = request.body().size();
         if (request.body().asksFirst()) {
             headers.put("Expect", "100-continue");
@@ -49,20 +52,41 @@ final class Attempt {
         ApiConnection taken = pool.take(server, this::givesUp);
         connection = taken;
         try {
+            if (size == 0) {
+                checkEmpty();
+            }
+            taken.setPatience(patience());
             pool.connections.open(taken);
-            ApiResponse response = new ApiResponse(
-                    pool, taken, taken.send(request.method(), request.path(), headers, size, this::fill));
-            hasHead = true;
-            return response;
+            taken.httpProxy()
+                    .flatMap(pool.proxyLogins::find)
+                    .ifPresent(login -> headers.put("Proxy-Authorization", login));
+            ApiResponse opened = new ApiResponse(
+                    pool, taken, taken.send(request.method(), request.path(), headers, size, this::fill), followsDoubt);
+            response = opened;
+            return opened;
         } catch (GeneralSecurityException e) {
             throw ApiException.invalid("the CA certificates for " + server + " cannot be read: " + e.getMessage() + "; "
-                    + settings.hints().unreadableCa());
+                    + client.settings().hints().unreadableCa());
         } finally {
-            if (!hasHead) {
+            if (response == null) {
                 pool.release(taken, false);
             }
             closeSource();
         }
+    }
+
+    private PeerWatch.Patience patience() {
+        long size = request.body().size();
+        if (size < 0) {
+            // A stream may be impossible to repeat.
+            return PeerWatch.Patience.LONG;
+        }
+        return request.idempotent() && size <= CHEAP_BODY_BYTES ? PeerWatch.Patience.SHORT : PeerWatch.Patience.MEDIUM;
+    }
+
+    /** Returns the proxy that has got the request in plain HTTP, if one has. */
+    Optional<InetSocketAddress> httpProxy() {
+        return connection == null ? Optional.empty() : connection.httpProxy();
     }
 
     /** Whether the server may have got the request. */
@@ -76,8 +100,11 @@ final class Attempt {
         if (raised != null) {
             throw raised;
         }
-        if (connection != null && connection.wasStuck()) {
-            return "no data for " + request.maxSilence().toSeconds() + " s";
+        if (silence.isExceeded()) {
+            return "no data for " + silence.chargedMs() / 1000 + " s";
+        }
+        if (connection != null && connection.isPeerDead()) {
+            return "its machine acknowledges no packets";
         }
         return failure.getMessage() == null ? failure.getClass().getSimpleName() : failure.getMessage();
     }
@@ -91,16 +118,38 @@ final class Attempt {
         try {
             InputStream in = source == null ? request.body().open() : source;
             source = in;
-            int count = in.read(buffer.array(), buffer.arrayOffset(), (int)
-                    Math.min(buffer.remaining(), size < 0 ? Long.MAX_VALUE : size - sent));
+            int wanted = (int) Math.min(buffer.remaining(), size < 0 ? Long.MAX_VALUE : size - sent);
+            int count = in.read(buffer.array(), buffer.arrayOffset(), wanted);
+            if (count == 0) {
+                // An empty buffer would end the body. Some streams return no bytes although more will come.
+                int next = in.read();
+                count = next < 0 ? -1 : 1;
+                buffer.put(0, (byte) next);
+            }
             sent += Math.max(0, count);
             if (size >= 0 && (count < 0 || (sent == size && in.read() >= 0))) {
-                throw new IOException("the content does not have its " + size + " bytes any more; nothing was stored");
+                throw wrongSize();
             }
             buffer.position(Math.max(0, count));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** A file may have grown, and those in /proc claim to be empty. */
+    private void checkEmpty() {
+        try (InputStream in = request.body().open()) {
+            if (in.read() >= 0) {
+                throw wrongSize();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private IOException wrongSize() {
+        return new IOException(
+                "the content does not have its " + request.body().size() + " bytes any more; nothing was stored");
     }
 
     private void closeSource() {
@@ -114,27 +163,18 @@ final class Attempt {
     }
 
     private boolean givesUp(long silentMs) {
-        if (!hasHead) {
-            if (caller.isInterrupted()) {
-                return true;
-            }
+        ApiResponse head = response;
+        if (client.isClosed() || (head == null ? caller.isInterrupted() : head.isInterrupted())) {
+            return true;
+        }
+        if (head == null) {
             try {
-                settings.guard().check(request, true);
+                client.settings().guard().check(request, true);
             } catch (RuntimeException e) {
                 objection = e;
                 return true;
             }
         }
-        long overMs = silentMs - request.maxSilence().toMillis();
-        if (overMs <= 0) {
-            return false;
-        }
-        if (extra == null) {
-            extra = CompletableFuture.supplyAsync(
-                            extraSilence,
-                            task -> WatchedPool.daemon("moorage-limits", task).start())
-                    .exceptionally(failure -> Duration.ZERO);
-        }
-        return extra.isDone() && overMs > extra.join().toMillis();
+        return silence.isOver(silentMs, head != null);
     }
 }

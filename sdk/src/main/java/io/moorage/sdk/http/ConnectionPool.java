@@ -127,7 +127,8 @@ public final class ConnectionPool {
 
     /** Closes the connections that are stuck or have been idle for long. Must be called a few times a second. */
     public void tick() {
-        busy.forEach(ApiConnection::closeIfStuck);
+        // A stream that its user has forgotten is never released.
+        busy.removeIf(ApiConnection::closeIfStuck);
         closeIdle(MAX_IDLE_MS);
     }
 

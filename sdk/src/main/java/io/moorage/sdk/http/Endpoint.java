@@ -3,6 +3,9 @@ package io.moorage.sdk.http;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -15,6 +18,9 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record Endpoint(String url, String certificateAuthority, String authorization, String remedy) {
+    /** {@link URI#getHost} is null for a name with "_", as Docker Compose gives them. */
+    private static final Pattern AUTHORITY = Pattern.compile("(?:[^@]*@)?(\\[[^]]+]|\\w[\\w.-]*)(?::(\\d{1,5})?)?");
+
     /** Provides the endpoint for each attempt, because credentials may rotate. Thread-safe. */
     @FunctionalInterface
     public interface Source {
@@ -42,8 +48,9 @@ public record Endpoint(String url, String certificateAuthority, String authoriza
     private static boolean isHttpUrl(String url) {
         try {
             URI uri = URI.create(url);
-            return uri.getHost() != null
-                    && uri.getPort() <= 0xffff
+            Matcher authority = AUTHORITY.matcher(Objects.requireNonNullElse(uri.getRawAuthority(), ""));
+            return authority.matches()
+                    && (authority.group(2) == null || Integer.parseInt(authority.group(2)) <= 0xffff)
                     && ("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()));
         } catch (IllegalArgumentException e) {
             return false;
@@ -74,8 +81,27 @@ public record Endpoint(String url, String certificateAuthority, String authoriza
 
     /** Whether requests stay on this machine. Host names other than localhost are not looked up. */
     public boolean isLoopback() {
-        String host = URI.create(url).getHost();
+        String host = host();
         return host.equals("localhost") || host.equals("[::1]") || host.matches("127(\\.\\d{1,3}){3}");
+    }
+
+    /** An IPv6 address keeps its brackets. */
+    String host() {
+        return authority().group(1);
+    }
+
+    int port() {
+        String port = authority().group(2);
+        return port != null ? Integer.parseInt(port) : isEncrypted() ? 443 : 80;
+    }
+
+    private Matcher authority() {
+        Matcher parts =
+                AUTHORITY.matcher(Objects.requireNonNullElse(URI.create(url).getRawAuthority(), ""));
+        if (!parts.matches()) {
+            throw ApiException.invalid("'" + url + "' names no host; write http://HOST:PORT");
+        }
+        return parts;
     }
 
     public boolean isEncrypted() {

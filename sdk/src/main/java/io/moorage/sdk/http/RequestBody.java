@@ -49,7 +49,10 @@ public interface RequestBody {
             private boolean isOpened;
 
             @Override
-            public InputStream open() {
+            public InputStream open() throws IOException {
+                if (isOpened) {
+                    throw new IOException("the stream was sent before, and cannot be read again; nothing was stored");
+                }
                 isOpened = true;
                 return stream;
             }
@@ -71,7 +74,7 @@ public interface RequestBody {
         };
     }
 
-    /** Streams a file, which must keep its size. */
+    /** Streams a file. The request fails without effect if the file changes while it is read, or has another size than now. */
     static RequestBody of(Path file) {
         long size;
         try {
@@ -85,7 +88,7 @@ public interface RequestBody {
         return new RequestBody() {
             @Override
             public InputStream open() throws IOException {
-                return Files.newInputStream(file);
+                return new UnchangedFile(file);
             }
 
             @Override

@@ -3,14 +3,15 @@ package io.moorage.sdk.http;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * Decides when to retry a request, and when to give up: exponential back-off with jitter, 200 ms to 5 s, within a total
  * time.
  *
- * <p>An attempt costs the budget at most 10 s, however long it took, so that a large upload that fails at its end is
- * retried too. An attempt that made progress refills the budget. Not thread-safe.
+ * <p>An attempt costs the budget its longest silence. While bytes move it costs at most 10 s, so that a large upload that fails at its
+ * end is retried too. Not thread-safe.
  */
 @NullMarked
 final class RetryBudget {
@@ -23,8 +24,13 @@ final class RetryBudget {
     private long spentMs;
     private int failures;
 
-    RetryBudget(Duration budget) {
-        this.budgetMs = budget.toMillis();
+    RetryBudget(Duration budget, Duration spent) {
+        this.budgetMs = TimeUnit.MILLISECONDS.convert(budget);
+        this.spentMs = spent.toMillis();
+    }
+
+    long leftMs() {
+        return budgetMs - spentMs;
     }
 
     void refill() {
@@ -38,12 +44,12 @@ final class RetryBudget {
      * @param retryAfterSeconds from the server's Retry-After header; 0 if it sent none
      * @return milliseconds to wait before the next attempt; empty to give up
      */
-    OptionalLong recordFailure(Duration attempt, long retryAfterSeconds) {
+    OptionalLong recordFailure(Duration attempt, long silentMs, long retryAfterSeconds) {
         long backoff = Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS << Math.min(failures, 10));
         long wait = ThreadLocalRandom.current().nextLong(backoff / 2, backoff + 1);
         wait = Math.max(wait, Math.min(retryAfterSeconds, MAX_RETRY_AFTER_SECONDS) * 1000 + wait / 4);
         failures++;
-        spentMs += Math.min(attempt.toMillis(), MAX_ATTEMPT_COST_MS) + wait;
+        spentMs += Math.max(silentMs, Math.min(attempt.toMillis(), MAX_ATTEMPT_COST_MS)) + wait;
         return spentMs > budgetMs ? OptionalLong.empty() : OptionalLong.of(wait);
     }
 }

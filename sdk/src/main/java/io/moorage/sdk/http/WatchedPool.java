@@ -21,6 +21,7 @@ final class WatchedPool {
     }
 
     final ConnectionPool connections;
+    final ProxyLogins proxyLogins = new ProxyLogins();
     private final AtomicBoolean isTicking = new AtomicBoolean();
     private volatile boolean isClosed;
 

@@ -25,9 +25,12 @@ final class WriteSessions {
         private final String id = UUID.randomUUID().toString();
         private long sequence;
 
-        /** A write keeps its number from the first attempt that may have taken effect. Before that, a refusal must not be replayed. */
+        /** Takes the number for the next write, or for a write whose last number has certainly had no effect. */
+        void advance() {
+            sequence++;
+        }
+
         ApiRequest number(ApiRequest request, boolean mayHaveTakenEffect) {
-            sequence += mayHaveTakenEffect ? 0 : 1;
             return request.header("Idempotency-Key", id + "-" + sequence)
                     .header("X-Moorage-Session", id + " " + sequence + " " + (mayHaveTakenEffect ? 1 : 0));
         }

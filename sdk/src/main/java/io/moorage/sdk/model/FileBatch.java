@@ -5,9 +5,19 @@ import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Up to 256 small files and directories that one request stores. A batch is not atomic. */
+/**
+ * Up to 256 small files and directories that one request stores. A batch is not atomic.
+ *
+ * @param once demands that the server obeys X-Moorage-Session; one that cannot do so refuses this field
+ */
 @NullMarked
-public record FileBatch(@Omitted @Nullable List<Item> files) {
+public record FileBatch(
+        @Omitted @Nullable List<Item> files,
+        @Omitted @Nullable Boolean once) {
+    public FileBatch(@Nullable List<Item> files) {
+        this(files, null);
+    }
+
     /**
      * A file of a batch.
      *
@@ -40,6 +50,13 @@ public record FileBatch(@Omitted @Nullable List<Item> files) {
             @Omitted @Nullable Boolean mayHaveTakenEffect) {
         public static Result stored(String key) {
             return new Result(key, 200, null, null, null, null, null, null, null, null);
+        }
+
+        /** Returns this result for a batch that the server may have got before. The file may have passed a limit then that refuses it now. */
+        public Result ofRepetition() {
+            return status == 200 || status == 400 || status == 403 || status == 413
+                    ? this
+                    : new Result(key, status, type, title, detail, instance, requestId, currentVersion, horizon, true);
         }
 
         public static Result refused(String key, ProblemDocument why) {

@@ -1,5 +1,6 @@
 package io.moorage.sdk.model;
 
+import java.io.Serializable;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -20,4 +21,5 @@ public record ProblemDocument(
         String requestId,
         @Omitted @AsText @Nullable Long currentVersion,
         @Omitted @AsText @Nullable Long horizon,
-        @Omitted @Nullable Boolean mayHaveTakenEffect) {}
+        @Omitted @Nullable Boolean mayHaveTakenEffect)
+        implements Serializable {}

@@ -407,6 +407,9 @@ public final class GroupStore implements AutoCloseable {
                     ? result
                     : result.toBuilder().setVolumeId(command.getVolumeId()).build();
             sessions.remember(context.transaction, command.getRequest(), kept, context.version);
+            if (context.format() >= StoreFormat.LARGE_SESSIONS) {
+                sessions.limitLargeSessions(context.transaction, command.getRequest());
+            }
         }
         return result;
     }

@@ -24,6 +24,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -45,6 +46,9 @@ final class Sessions {
 
     /** Of a record, before its result: sequence number, sequence acknowledged below, version. */
     private static final int HEADER_BYTES = 24;
+
+    private static final int LARGE_SESSION_RECORDS = 16;
+    private static final int MAX_LARGE_SESSIONS = 256;
 
     private record ClientId(long high, long low) {}
 
@@ -198,6 +202,27 @@ final class Sessions {
                 Keys.session(client.high, client.low, slot),
                 record(request.getSequence(), session.acknowledgedBelow, version, slim));
         evict(transaction);
+    }
+
+    /**
+     * Evicts the oldest large sessions if that of a request has just become one. A client leaves the results of its last batch behind,
+     * which would be a million for all sessions.
+     */
+    void limitLargeSessions(Transaction transaction, RequestId request) {
+        Session grown = sessions.get(new ClientId(request.getClientHigh(), request.getClientLow()));
+        if (grown == null || grown.records != LARGE_SESSION_RECORDS || grown.results.size() != LARGE_SESSION_RECORDS) {
+            return;
+        }
+        List<ClientId> large = sessions.entrySet().stream()
+                .filter(each -> each.getValue().records >= LARGE_SESSION_RECORDS)
+                .map(Map.Entry::getKey)
+                .toList();
+        for (ClientId client : large.subList(0, Math.max(0, large.size() - MAX_LARGE_SESSIONS))) {
+            int records = sessions.remove(client).records;
+            for (int slot = 0; slot < records; slot++) {
+                transaction.delete(Family.SESSIONS, Keys.session(client.high, client.low, slot));
+            }
+        }
     }
 
     private void evict(Transaction transaction) {

@@ -33,7 +33,7 @@ public final class BatchesTarget implements FuzzTarget {
     public boolean check(byte[] input) throws IOException {
         boolean isHeader = checkHeader(new String(input, StandardCharsets.ISO_8859_1));
         try {
-            for (BatchFile file : BatchFile.parseAll(input)) {
+            for (BatchFile file : BatchFile.of(BatchFile.parse(input))) {
                 checkFile(file.check(Instant.EPOCH));
             }
             return true;

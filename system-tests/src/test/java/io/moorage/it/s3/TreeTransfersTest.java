@@ -318,6 +318,11 @@ class TreeTransfersTest {
             });
             HttpResponse<byte[]> response = client.sendAsync(request.build(), HttpResponse.BodyHandlers.ofByteArray())
                     .join();
+            response.headers().map().forEach((name, values) -> {
+                if (name.matches("(?i)x-.*|content-range")) {
+                    exchange.getResponseHeaders().put(name, values);
+                }
+            });
             exchange.sendResponseHeaders(response.statusCode(), 0);
             exchange.getResponseBody().write(response.body());
             exchange.close();

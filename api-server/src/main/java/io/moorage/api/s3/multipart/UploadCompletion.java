@@ -226,7 +226,10 @@ public final class UploadCompletion {
         List<ChosenPart> chosen = new ArrayList<>();
         for (RequestedPart request : requested) {
             Entry entry = stored.get(Upload.partName(request.number()));
-            if (entry == null || !new StoredObject(entry).etag().equals(request.etag())) {
+            // A part that came by REST has no MD5.
+            if (entry == null
+                    || request.etag().contains("-")
+                    || !new StoredObject(entry).etag().equals(request.etag())) {
                 throw invalidPart(upload, request, S3ErrorCode.INVALID_PART.message());
             }
             StoredObject part = new StoredObject(entry);

@@ -1,0 +1,76 @@
+package io.moorage.sdk;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.NullMarked;
+
+/** Writes downloads to this machine. */
+@NullMarked
+final class LocalFiles {
+    private static final FileAttribute<?> PRIVATE =
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
+
+    private LocalFiles() {}
+
+    /** Replaces or creates a file atomically. At no time may more users read the new content than could read the old. */
+    static void replace(Path target, InputStream content) throws IOException {
+        Path partial = target.toAbsolutePath().resolveSibling(".moorage-" + UUID.randomUUID());
+        Optional<PosixFileAttributes> old = attributesOf(target);
+        try {
+            try (OutputStream out = Channels.newOutputStream(Files.newByteChannel(
+                    partial,
+                    Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                    old.isPresent() ? new FileAttribute<?>[] {PRIVATE} : new FileAttribute<?>[0]))) {
+                content.transferTo(out);
+            }
+            if (old.isPresent()) {
+                inherit(Files.getFileAttributeView(partial, PosixFileAttributeView.class), old.get());
+            }
+            Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(partial);
+        }
+    }
+
+    private static Optional<PosixFileAttributes> attributesOf(Path file) throws IOException {
+        try {
+            return Optional.of(Files.readAttributes(file, PosixFileAttributes.class));
+        } catch (NoSuchFileException | UnsupportedOperationException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static void inherit(PosixFileAttributeView file, PosixFileAttributes old) throws IOException {
+        Set<PosixFilePermission> permissions = new HashSet<>(old.permissions());
+        try {
+            file.setGroup(old.group());
+        } catch (IOException e) {
+            // The rights of the old group must not pass to this user's.
+            permissions.removeAll(PosixFilePermissions.fromString("---rwx---"));
+        }
+        if (!file.readAttributes().permissions().equals(permissions)) {
+            file.setPermissions(permissions);
+        }
+        try {
+            file.setOwner(old.owner());
+        } catch (IOException e) {
+            // Only root may give a file away.
+        }
+    }
+}

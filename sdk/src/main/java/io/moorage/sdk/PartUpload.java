@@ -1,0 +1,162 @@
+package io.moorage.sdk;
+
+import io.moorage.sdk.http.ApiClient;
+import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.http.ApiRequest;
+import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.model.FileInfo;
+import io.moorage.sdk.model.FileParts;
+import java.io.ByteArrayInputStream;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.SequenceInputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.NullMarked;
+
+/** Stores one stream as a multipart upload. Only its last request changes the file. Not thread-safe. */
+@NullMarked
+final class PartUpload {
+    private static final int FIRST_PART_BYTES = 8 << 20;
+    private static final int MAX_PARTS = 10_000;
+    private static final int PARTS_PER_SIZE = 1000;
+    private static final int MAX_DOUBLINGS = 6;
+
+    /** The server reads all parts again to verify a digest. It gets the time for this rate. */
+    private static final long MIN_VERIFIED_BYTES_PER_SECOND = 4 << 20;
+
+    private static final Duration ABORT_TIME = Duration.ofSeconds(2);
+
+    private final ApiClient http;
+    private final ApiRequest post;
+    private final WriteOptions options;
+    private final Function<RequestBody, FileInfo> put;
+
+    /**
+     * @param post a numbered POST to the file
+     * @param put stores the file with one request
+     */
+    PartUpload(ApiClient http, ApiRequest post, WriteOptions options, Function<RequestBody, FileInfo> put) {
+        this.http = http;
+        this.post = post;
+        this.options = options;
+        this.put = put;
+    }
+
+    /** Parts grow, so that 10,000 of them hold a long stream. */
+    static int partBytes(int number) {
+        return FIRST_PART_BYTES << Math.min(MAX_DOUBLINGS, Math.max(0, (number - 1) / PARTS_PER_SIZE - 1));
+    }
+
+    FileInfo store(InputStream content) {
+        byte[] part = read(content, 1);
+        if (part.length < FIRST_PART_BYTES) {
+            return put.apply(RequestBody.of(part));
+        }
+        ApiRequest upload;
+        try {
+            upload = post.query(
+                    "upload",
+                    step(options.applyTo(post).query("op", "begin-upload"), false)
+                            .upload());
+        } catch (ApiException e) {
+            if (!e.code().equals(ApiException.FORMER_RELEASE)) {
+                throw e;
+            }
+            return storeWhole(part, content);
+        }
+        try {
+            List<String> versions = new ArrayList<>();
+            long size = 0;
+            while (part.length > 0) {
+                int number = versions.size() + 1;
+                if (number > MAX_PARTS) {
+                    throw ApiException.invalid(
+                            "the stream has more than " + size + " bytes; write it to a file, and put that");
+                }
+                ApiRequest request = upload.query("op", "upload-part").query("part", number);
+                versions.add(Long.toString(
+                        step(request.body(RequestBody.of(part)), true).version()));
+                size += part.length;
+                // A terminal yields more bytes after its end.
+                part = part.length < partBytes(number) ? new byte[0] : read(content, number + 1);
+            }
+            return complete(upload, versions, size);
+        } catch (RuntimeException | Error e) {
+            abort(upload, e);
+            throw e;
+        }
+    }
+
+    private static byte[] read(InputStream content, int number) {
+        try {
+            return content.readNBytes(partBytes(number));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private FileParts.Step step(ApiRequest request, boolean hasBegun) {
+        try {
+            return http.callNew(request, hasBegun, response -> ApiClient.parse(response, FileParts.Step.class));
+        } catch (ApiException e) {
+            throw e.withoutEffect();
+        }
+    }
+
+    private FileInfo complete(ApiRequest upload, List<String> versions, long size) {
+        ApiRequest request =
+                options.applyTo(upload).query("op", "complete-upload").json(new FileParts(versions));
+        if (options.headers().keySet().stream().anyMatch(name -> name.matches("(?i).*-digest"))) {
+            request = request.maxSilence(request.maxSilence().plusSeconds(size / MIN_VERIFIED_BYTES_PER_SECOND));
+        }
+        return http.callNew(request, true, response -> ApiClient.parse(response, FileInfo.class));
+    }
+
+    /** Also works for a thread that was interrupted. If the upload is complete after all, it has no effect. */
+    private void abort(ApiRequest upload, Throwable cause) {
+        boolean wasInterrupted = Thread.interrupted();
+        try {
+            http.retryingFor(ABORT_TIME).run(upload.query("op", "abort-upload"));
+        } catch (ApiException e) {
+            cause.addSuppressed(e);
+        } finally {
+            if (wasInterrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** For a server without uploads in parts. Without a temporary directory, a broken connection cannot be retried. */
+    private FileInfo storeWhole(byte[] beginning, InputStream rest) {
+        InputStream whole = new SequenceInputStream(new ByteArrayInputStream(beginning), new FilterInputStream(rest) {
+            @Override
+            public void close() {
+                // The caller owns the stream.
+            }
+        });
+        Path copy;
+        try {
+            copy = Files.createTempFile("moorage-", ".upload");
+        } catch (IOException e) {
+            return put.apply(RequestBody.once(whole));
+        }
+        try (OutputStream out = Files.newOutputStream(copy)) {
+            whole.transferTo(out);
+            return put.apply(RequestBody.of(copy));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
+            if (!copy.toFile().delete()) {
+                copy.toFile().deleteOnExit();
+            }
+        }
+    }
+}

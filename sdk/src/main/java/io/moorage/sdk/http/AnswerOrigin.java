@@ -1,0 +1,73 @@
+package io.moorage.sdk.http;
+
+import java.util.HexFormat;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
+import org.apache.hc.core5.http.Header;
+import org.apache.hc.core5.http.HttpResponse;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Who has sent the head of an answer. Gateways answer by themselves with any status, also with 200 and JSON, and even after they have
+ * passed the request on. An echo of the request id proves nothing, because Envoy can echo it in its own answers, or replace it.
+ *
+ * <p>An error is proved by its body instead: see {@link ApiException#isFromMoorage}.
+ */
+@NullMarked
+public enum AnswerOrigin {
+    /** The head has no mark of an API server. */
+    UNKNOWN,
+    /** The answer belongs to another request. */
+    OTHER_REQUEST,
+    /** An API server from before {@link #HEADER}. It does not tell whether a gateway is on the way. */
+    FORMER_RELEASE,
+    /** An API server behind a gateway, which may have sent it the request more than once. */
+    RELAYED,
+    /** The API server at the other end of this connection. */
+    DIRECT;
+
+    /** API servers answer with the TCP port from which they have got the request. */
+    public static final String HEADER = "X-Moorage-Answer";
+
+    public static final String REQUEST_ID = "X-Request-Id";
+
+    private static final String ID_PREFIX = "call-";
+    private static final String FORMER_POLICY = "sandbox; default-src 'none'";
+
+    /** Returns the request id for one attempt. */
+    public static String newRequestId() {
+        return ID_PREFIX
+                + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
+    }
+
+    static AnswerOrigin of(HttpResponse head, String path, String requestId, int localPort) {
+        String answeredId = value(head, REQUEST_ID);
+        if (answeredId.startsWith(ID_PREFIX) && !answeredId.equals(requestId)) {
+            return OTHER_REQUEST;
+        }
+        if (head.containsHeader(HEADER)) {
+            return value(head, HEADER).equals(Integer.toString(localPort)) ? DIRECT : RELAYED;
+        }
+        return hasFormerMark(head, path) ? FORMER_RELEASE : UNKNOWN;
+    }
+
+    private static boolean hasFormerMark(HttpResponse head, String path) {
+        String type = value(head, "Content-Type");
+        // Probes and the console had no such policy.
+        boolean lacksPolicy = path.startsWith("/storage/health/") || path.startsWith("/console/");
+        return head.containsHeader("X-Moorage-Version")
+                || Stream.of(head.getHeaders("Content-Security-Policy"))
+                        .anyMatch(policy -> policy.getValue().contains(FORMER_POLICY))
+                || type.startsWith("application/x-protobuf")
+                || (lacksPolicy && head.containsHeader(REQUEST_ID) && type.startsWith("application/json"));
+    }
+
+    private static String value(HttpResponse head, String name) {
+        Header header = head.getFirstHeader(name);
+        return header == null ? "" : header.getValue();
+    }
+
+    public boolean isMoorage() {
+        return this != UNKNOWN && this != OTHER_REQUEST;
+    }
+}
