@@ -165,6 +165,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
       summary: 'Write many small files and directories, each as a PUT would; not atomic'
+      parameters: [{$ref: '#/components/parameters/session'}]
       requestBody: {description: At most 2 MiB, required: true, content: {application/json: {schema: {$ref: '#/components/schemas/FileBatch'}}}}
       responses:
         '200': {description: 'A result for each file, in their order: its key and status 200, or its key and the members of a problem', content: {application/json: {schema: {$ref: '#/components/schemas/FileBatchResults'}}}}

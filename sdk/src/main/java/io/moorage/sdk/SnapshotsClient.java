@@ -6,7 +6,11 @@ import io.moorage.sdk.model.SnapshotInfo;
 import io.moorage.sdk.model.StateDifference;
 import io.moorage.sdk.model.StateRestore;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotsClient {
     /** The server answers when a restore is complete. */
     static final Duration MAX_SILENCE = Duration.ofHours(2);
+
+    private static final DateTimeFormatter TIME =
+            DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss.SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     private final ApiClient http;
     private final VolumeView view;
@@ -27,7 +34,8 @@ public final class SnapshotsClient {
 
     /** Creates a snapshot. Without a name, it is named by the time. */
     public SnapshotInfo create(@Nullable String name) {
-        return http.send(post("/snapshots", new SnapshotInfo.Request(name)), SnapshotInfo.class);
+        return http.send(
+                post("/snapshots", new SnapshotInfo.Request(name == null ? nameOfNow() : name)), SnapshotInfo.class);
     }
 
     /** Lists the snapshots, oldest first. */
@@ -63,7 +71,15 @@ public final class SnapshotsClient {
 
     /** Restores atomically. The present state becomes a snapshot. */
     public StateRestore.Result restore(StateRestore restore) {
-        return http.send(post("/restore", restore), StateRestore.Result.class);
+        String undo = restore.undoSnapshot() == null ? "before-restore-" + nameOfNow() : restore.undoSnapshot();
+        return http.send(
+                post("/restore", new StateRestore(restore.from(), restore.path(), undo, restore.allowMissing())),
+                StateRestore.Result.class);
+    }
+
+    /** The server could choose the name too. With a name in the request, it refuses a second copy that a gateway sends. */
+    private static String nameOfNow() {
+        return TIME.format(Instant.now());
     }
 
     private ApiRequest named(String method, String name) {

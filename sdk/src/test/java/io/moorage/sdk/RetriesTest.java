@@ -3,6 +3,7 @@ package io.moorage.sdk;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
@@ -12,16 +13,24 @@ import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.RequestBody;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.ObjectInputStream;
+import java.io.ObjectOutputStream;
 import java.io.PipedInputStream;
 import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
+import java.net.Authenticator;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.PasswordAuthentication;
+import java.net.ProxySelector;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -217,6 +226,7 @@ class RetriesTest {
                 () -> api.files("..").read("k"),
                 () -> api.files("v").open("k", -1, 1),
                 () -> api.files("v").deleteTree("docs"),
+                () -> api.files("v").deleteTree(""),
                 () -> api.keys("v").put("\ud800", "a"),
                 () -> api.files("v").put("k", RequestBody.NONE, WriteOptions.NONE.withContentType("a\r\nX: y")),
                 () -> MoorageApi.fromSecret(empty),
@@ -224,5 +234,150 @@ class RetriesTest {
                 () -> MoorageApi.builder().url(url()).build());
         calls.forEach(call -> assertThatThrownBy(call).isInstanceOf(ApiException.Invalid.class));
         assertThat(requests).isEmpty();
+    }
+
+    private static HttpHandler page(int status, String body, String... headers) {
+        return exchange -> {
+            for (int i = 0; i < headers.length; i += 2) {
+                exchange.getResponseHeaders().add(headers[i], headers[i + 1]);
+            }
+            exchange.getRequestBody().readAllBytes();
+            exchange.sendResponseHeaders(status, 0);
+            exchange.getResponseBody().write(body.getBytes(UTF_8));
+            exchange.close();
+        };
+    }
+
+    @Test
+    void refusalThroughAGatewayKeepsTheNumberUnlessTheGroupRemembersIt() {
+        String problem = "{\"type\":\"https://moorage.io/problems/unavailable\",\"detail\":\"%s\"}";
+        script.addAll(List.of(
+                page(503, problem.replace("%s", "no leader")),
+                page(503, problem.replace("%s", "volume 'v' is being restored to an earlier state")),
+                page(200, WRITTEN, "Content-Security-Policy", "sandbox; default-src 'none'")));
+        api.keys("v").put("k", "a");
+        assertThat(headers("X-Moorage-Session"))
+                .extracting(session -> session.substring(37))
+                .containsExactly("1 0", "1 0", "2 0");
+    }
+
+    @Test
+    void formerServersMissingSnapshotIsNoMissingKey() {
+        script.add(page(
+                404,
+                "{\"type\":\"https://moorage.io/problems/not-found\",\"detail\":\"volume 'v' has no snapshot 's'\"}"));
+        assertThatThrownBy(() -> api.keys("v").inSnapshot("s").get("k"))
+                .isInstanceOfSatisfying(
+                        ApiException.NotFound.class, e -> assertThat(e.code()).isEqualTo("snapshot-not-found"));
+    }
+
+    @Test
+    void downloadWithoutALengthEndsOnlyWhereTheServerSays() {
+        script.addAll(List.of(
+                page(200, "abc", "X-Moorage-Version", "5"),
+                page(206, "de", "X-Moorage-Version", "5", "Content-Range", "bytes 3-4/5"),
+                page(200, "abc", "X-Moorage-Version", "5"),
+                problem(416, "range-not-satisfiable"),
+                page(200, "abc", "X-Moorage-Version", "5"),
+                page(200, "uvwxyz", "X-Moorage-Version", "6")));
+        assertThat(api.files("v").read("k")).asString(UTF_8).isEqualTo("abcde");
+        assertThat(api.files("v").read("k")).asString(UTF_8).isEqualTo("abc");
+        assertThatThrownBy(() -> api.files("v").read("k")).isInstanceOf(ApiException.ConditionFailed.class);
+    }
+
+    @Test
+    void downloadKeepsThePermissionsOfItsTarget(@TempDir Path directory) throws IOException {
+        Path target = Files.createFile(directory.resolve("secret"));
+        Files.setPosixFilePermissions(target, PosixFilePermissions.fromString("r--r-----"));
+        script.add(file(200, 3, "abc"));
+        api.files("v").get("k", target);
+        assertThat(target).hasContent("abc");
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(target)))
+                .isEqualTo("r--r-----");
+    }
+
+    @Test
+    void sourceThatCannotBeWholeFails(@TempDir Path directory) throws IOException {
+        Path file = Files.createFile(directory.resolve("file"));
+        RequestBody empty = RequestBody.of(file);
+        Files.writeString(file, "grown");
+        assertThatThrownBy(() -> api.files("v").put("k", empty, WriteOptions.NONE))
+                .isInstanceOf(UncheckedIOException.class);
+        try (InputStream in = RequestBody.of(file).open()) {
+            assertThat(in.read()).isEqualTo('g');
+            Files.writeString(file, "other");
+            Files.setLastModifiedTime(file, FileTime.fromMillis(1));
+            assertThatThrownBy(in::readAllBytes).hasMessageContaining("has changed while it was read");
+        }
+        RequestBody stream = RequestBody.once(new ByteArrayInputStream(new byte[1]));
+        stream.open().close();
+        assertThatThrownBy(stream::open).hasMessageContaining("was sent before");
+    }
+
+    @Test
+    void frozenServerHoldsACallForItsRetryTimeOnly() {
+        script.add(exchange -> {});
+        assertThatThrownBy(
+                        () -> api.retryingFor(Duration.ofSeconds(1)).keys("v").get("k"))
+                .isInstanceOf(ApiException.Unavailable.class)
+                .hasMessageMatching(".*no data for \\d s");
+        assertThat(requests).hasSize(1);
+    }
+
+    @Test
+    void closingAViewEndsOnlyItsCalls() {
+        MoorageApi view = api.retryingFor(Duration.ofHours(1));
+        script.addAll(List.of(exchange -> view.close(), answer(200, WRITTEN)));
+        assertThatThrownBy(() -> view.keys("v").put("k", "a"))
+                .hasMessage("the client is closed")
+                .isInstanceOfSatisfying(
+                        ApiException.class,
+                        e -> assertThat(e.mayHaveTakenEffect()).isTrue());
+        assertThat(api.keys("v").put("k", "a").version()).isEqualTo(7);
+    }
+
+    @Test
+    void errorSurvivesSerialization() throws Exception {
+        script.add(problem(412, "precondition-failed"));
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (ObjectOutputStream out = new ObjectOutputStream(bytes)) {
+            out.writeObject(catchThrowable(() -> api.keys("v").put("k", "a")));
+        }
+        assertThat(new ObjectInputStream(new ByteArrayInputStream(bytes.toByteArray())).readObject())
+                .isInstanceOfSatisfying(
+                        ApiException.ConditionFailed.class,
+                        e -> assertThat(e.currentVersion()).hasValue(9));
+    }
+
+    @Test
+    void redirectIsNamedAndNotFollowed() {
+        script.add(page(308, "", "Location", "https://other.example/"));
+        assertThatThrownBy(() -> api.keys("v").get("k")).hasMessageContaining("to 'https://other.example/'");
+        assertThat(requests).hasSize(1);
+    }
+
+    @Test
+    void proxyGetsCredentialsForAHostWithAnUnderscore() {
+        ProxySelector usual = ProxySelector.getDefault();
+        ProxySelector.setDefault(ProxySelector.of(server.getAddress()));
+        Authenticator.setDefault(new Authenticator() {
+            @Override
+            protected PasswordAuthentication getPasswordAuthentication() {
+                return new PasswordAuthentication("a", new char[] {'b'});
+            }
+        });
+        script.addAll(List.of(page(407, "", "Proxy-Authenticate", "Basic realm=\"r\""), answer(200, WRITTEN)));
+        try (MoorageApi remote = MoorageApi.builder()
+                .url("http://my_store:8000")
+                .allowHttp()
+                .accessKey("id", "secret")
+                .build()) {
+            remote.keys("v").put("k", "a");
+        } finally {
+            ProxySelector.setDefault(usual);
+            Authenticator.setDefault(null);
+        }
+        assertThat(headers("Host")).containsOnly("my_store:8000");
+        assertThat(headers("Proxy-Authorization")).containsExactly(null, "Basic YTpi");
     }
 }

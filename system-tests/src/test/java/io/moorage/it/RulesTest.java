@@ -47,6 +47,7 @@ class RulesTest {
             S3_BATCH_DELETE   +         +    +        -          +      +         +     -      -     +    +      -         +         +
             REST_PUT          +         +    +        +          +      +         +     +      +     +    +      +         +         +
             REST_APPEND       +         +    +        +          +      +         +     +      +     +    +      +         +         +
+            REST_PARTS        +         +    +        +          +      +         +     +      +     +    +      +         +         +
             REST_DELETE       +         +    +        -          +      +         +     -      -     +    +      -         +         +
             DIRECTORY_DELETE  +         +    +        -          +      +         +     -      -     +    +      -         +         x
             BATCH             +         +    +        +          +      +         +     +      +     +    +      +         +         +

@@ -6,6 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.moorage.client.CallOptions;
+import io.moorage.client.VolumeStore;
+import io.moorage.protocol.Hashes;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.sdk.ChangeWatch;
 import io.moorage.sdk.FileStream;
 import io.moorage.sdk.FilesClient;
@@ -14,9 +18,11 @@ import io.moorage.sdk.KeysClient;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.SnapshotsClient;
 import io.moorage.sdk.WriteOptions;
+import io.moorage.sdk.http.AnswerOrigin;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.model.FileBatch;
 import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.KeyComparison;
 import io.moorage.sdk.model.KeyEntry;
@@ -24,7 +30,8 @@ import io.moorage.sdk.model.KeyOperation;
 import io.moorage.sdk.model.KeyTransaction;
 import io.moorage.sdk.model.StateDifference;
 import io.moorage.sdk.model.StateRestore;
-import io.moorage.testkit.ScriptedServer;
+import io.moorage.testkit.FaultProxy;
+import io.moorage.testkit.FaultProxy.Fault;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,14 +39,17 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Java client against a real group. It loses the first answer to every write. */
+/** The Java client against a real group. It loses the first answer to every request. */
 class SdkTest {
     private static final Duration TTL = Duration.ofSeconds(20);
 
@@ -47,7 +57,7 @@ class SdkTest {
     static Path directory;
 
     private static RestCluster cluster;
-    private static ScriptedServer proxy;
+    private static FaultProxy proxy;
     private static MoorageApi direct;
     private static MoorageApi lossy;
 
@@ -55,33 +65,11 @@ class SdkTest {
     static void start() throws Exception {
         cluster = new RestCluster(directory.resolve("cluster"), RestCluster.LIMITS);
         direct = MoorageApi.connect(cluster.url(), TestUsers.ADMIN.id(), TestUsers.ADMIN.secret());
-        proxy = new ScriptedServer();
-        proxy.answers = SdkTest::forward;
-        lossy = MoorageApi.connect(proxy.endpoint(), TestUsers.ADMIN.id(), TestUsers.ADMIN.secret());
-    }
-
-    private static ScriptedServer.Response forward(ScriptedServer.Request sent) {
-        ApiRequest request = ApiRequest.of(sent.method(), ApiRequest.encodeKey(sent.path()))
-                .body(RequestBody.of(sent.body().toByteArray()));
-        for (Map.Entry<String, String> parameter : sent.query().entrySet()) {
-            request = request.query(parameter.getKey(), parameter.getValue());
-        }
-        for (String name : List.of(
-                "X-Moorage-Session",
-                "Idempotency-Key",
-                "If-Match",
-                "If-None-Match",
-                "Content-Type",
-                "Accept",
-                "X-Moorage-Meta-by")) {
-            request = request.header(name, sent.headers().get(name));
-        }
-        ScriptedServer.Response answer = direct.http()
-                .call(
-                        request,
-                        response -> ScriptedServer.Response.of(
-                                response.status(), new String(response.readAllBytes(), UTF_8)));
-        return sent.header("X-Moorage-Session").endsWith(" 0") ? ScriptedServer.Response.of(502, "<html>") : answer;
+        proxy = new FaultProxy(cluster.server.port(), 1);
+        AtomicInteger answers = new AtomicInteger();
+        proxy.script(Fault.DROP_ANSWER);
+        proxy.afterServer(() -> proxy.script(answers.incrementAndGet() % 2 == 0 ? Fault.DROP_ANSWER : Fault.NONE));
+        lossy = MoorageApi.connect(proxy.url(), TestUsers.ADMIN.id(), TestUsers.ADMIN.secret());
     }
 
     @AfterAll
@@ -152,6 +140,67 @@ class SdkTest {
                         Math.min(data.length, range[0] + range[1])));
             }
         }
+    }
+
+    @Test
+    void partsHaveTheirDigestVerifiedAndLeaveNothing() {
+        FilesClient files = direct.files(volume("digests"));
+        byte[] data = content(8 << 20);
+        WriteOptions right = WriteOptions.NONE.withSha256(Hashes.newSha256().digest(data));
+        assertThat(lossy.files("digests")
+                        .putInParts("a", new ByteArrayInputStream(data), right)
+                        .digests())
+                .containsKey("sha-256");
+        data[0]++;
+        assertThatThrownBy(() -> files.putInParts("b", new ByteArrayInputStream(data), right))
+                .isInstanceOfSatisfying(
+                        ApiException.class, e -> assertThat(e.code()).isEqualTo("digest-mismatch"));
+        assertThat(files.listAll("").map(FileInfo::key)).containsExactly("a");
+        VolumeStore store =
+                cluster.client.store(cluster.plane.resolve("digests").orElseThrow());
+        assertThat(store.hidden()
+                        .list(StoreLimits.UPLOADS, "", "", 10, CallOptions.DEFAULT)
+                        .getEntriesList())
+                .isEmpty();
+    }
+
+    @Test
+    void formerServerGetsWholeFilesAndNoRepeatedDeletion() throws IOException {
+        try (FaultProxy gateway = new FaultProxy(cluster.server.port(), 1);
+                MoorageApi api = MoorageApi.connect(gateway.url(), TestUsers.ADMIN.id(), TestUsers.ADMIN.secret())) {
+            gateway.disguise(
+                    line -> line.replace("-upload", "-unknown").replace("=once", "=unknown"),
+                    AnswerOrigin.HEADER,
+                    "X-Moorage-Size");
+            FilesClient files = api.files(volume("former"));
+            byte[] data = content(9 << 20);
+            gateway.script(Fault.NONE, Fault.DROP_ANSWER, Fault.NONE, Fault.CUT_UNFRAMED);
+            files.putInParts("d/a", new ByteArrayInputStream(data), WriteOptions.ifAbsent());
+            assertThat(files.read("d/a")).isEqualTo(data);
+            gateway.script(Fault.DROP_ANSWER);
+            assertThatThrownBy(() -> files.deleteTree("d/"))
+                    .isInstanceOfSatisfying(
+                            ApiException.class,
+                            e -> assertThat(e.mayHaveTakenEffect()).isTrue());
+            assertThat(files.deleteTree("d/")).isZero();
+        }
+    }
+
+    @Test
+    void repeatedDeletionOfManyPagesSparesNewerFiles() throws IOException {
+        FilesClient other = direct.files(volume("pages"));
+        for (int batch = 0; batch < 4; batch++) {
+            other.putAll(IntStream.range(256 * batch, 256 * (batch + 1))
+                    .mapToObj(i -> new FileBatch.Item("d/" + i, null, null, null, null, null))
+                    .toList());
+        }
+        try (FaultProxy gateway = new FaultProxy(cluster.server.port(), 1);
+                MoorageApi api = MoorageApi.connect(gateway.url(), TestUsers.ADMIN.id(), TestUsers.ADMIN.secret())) {
+            gateway.script(Fault.REPEAT_AT_FULL_SERVER, Fault.REPEAT_REQUEST);
+            gateway.afterServer(() -> other.put("d/" + UUID.randomUUID(), new byte[0]));
+            assertThat(api.files("pages").deleteTree("d/")).isEqualTo(1024);
+        }
+        assertThat(other.listAll("")).hasSize(3);
     }
 
     @Test

@@ -28,6 +28,7 @@ import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.VolumeSpec;
+import io.moorage.sdk.model.Wire;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.http.HttpResponse;
@@ -168,6 +169,24 @@ enum Way {
         @Override
         Attempt prepare(RuleScene scene) {
             return () -> scene.send("POST", file(scene, key()) + "?op=append", CONTENT);
+        }
+    },
+    REST_PARTS("") {
+        @Override
+        Attempt prepare(RuleScene scene) {
+            return () -> {
+                String path = file(scene, key()) + "?op=";
+                String upload = "&upload="
+                        + Wire.JSON
+                                .readTree(scene.send("POST", path + "begin-upload", ""))
+                                .get("upload")
+                                .asText();
+                String part = scene.send("POST", path + "upload-part&part=1" + upload, CONTENT);
+                scene.send(
+                        "POST",
+                        path + "complete-upload" + upload,
+                        "{'versions': [" + Wire.JSON.readTree(part).get("version") + "]}");
+            };
         }
     },
     REST_DELETE("DELETE /storage/volumes/{volume}/files/*") {

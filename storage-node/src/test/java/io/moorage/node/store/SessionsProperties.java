@@ -110,6 +110,24 @@ class SessionsProperties {
         assertThat(GroupStoreProperties.dump(restartedStore)).isEqualTo(GroupStoreProperties.dump(straightStore));
     }
 
+    @Example
+    void onlyTheLatestLargeSessionsAreKept() {
+        MemoryKeyValueStore store = new MemoryKeyValueStore();
+        Sessions sessions = Sessions.load(store);
+        long version = 1;
+        remember(sessions, store, request(0, 1, 1), version++);
+        for (int client = 1; client <= 257; client++) {
+            for (int sequence = 1; sequence <= 16; sequence++) {
+                remember(sessions, store, request(client, sequence, 1), version++);
+            }
+        }
+        for (Sessions each : List.of(sessions, Sessions.load(store))) {
+            assertThat(replay(each, request(0, 1, 1))).isEqualTo("version 1");
+            assertThat(replay(each, request(1, 1, 1))).isEqualTo("new");
+            assertThat(replay(each, request(2, 1, 1))).isEqualTo("version 18");
+        }
+    }
+
     /** Stores one result more than are kept, of one client that acknowledges none. */
     private static Sessions withResultsFrom(long first, MemoryKeyValueStore store) {
         Sessions sessions = Sessions.load(store);
@@ -123,6 +141,7 @@ class SessionsProperties {
         Transaction transaction = new Transaction(store);
         sessions.remember(
                 transaction, request, Result.newBuilder().setVersion(version).build(), version);
+        sessions.limitLargeSessions(transaction, request);
         store.write(List.of(), transaction.mutations());
     }
 
