@@ -375,13 +375,15 @@ paths:
     post: {summary: Renew a lease, responses: {'200': {description: Its time to live starts again, content: {application/json: {schema: {$ref: '#/components/schemas/Lease'}}}}, default: {$ref: '#/components/responses/Problem'}}}
     delete:
       summary: Revoke a lease and delete its keys
+      parameters: [{$ref: '#/components/parameters/session'}]
       responses: {'200': {description: 'existed, deleted', content: {application/json: {schema: {$ref: '#/components/schemas/LeaseRevoked'}}}}, default: {$ref: '#/components/responses/Problem'}}
   '/changes/{volume}':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
       summary: 'Get the changes of files and keys in order, as a page or as a stream of events (Accept: text/event-stream)'
       parameters:
-        - {name: since, in: query, description: 'oldest, now, a version, or the id of a change', schema: {type: string, default: now}}
+        - {name: since, in: query, description: 'oldest, now, a version, or the id of a change; it may end in @EPOCH', schema: {type: string, default: now}}
+        - {name: epoch, in: query, description: 'Of the page that the position is from; another volume of this name answers 410', schema: {type: string}}
         - {name: Last-Event-ID, in: header, description: Instead of since, schema: {type: string}}
         - {name: prefix, in: query, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 500}}
@@ -389,7 +391,7 @@ paths:
         - {name: wait, in: query, description: 'How long to wait if there is no change: 0s to 60s', schema: {type: string, default: 0s}}
       responses:
         '200': {description: 'items, next (the since of the next page), more, horizon', content: {application/json: {schema: {$ref: '#/components/schemas/ChangeEventPage'}}, text/event-stream: {}}}
-        '410': {description: Changes up to the version in horizon were compacted}
+        '410': {description: 'Changes up to the version in horizon were compacted, or the position is of another volume'}
         default: {$ref: '#/components/responses/Problem'}
   '/changes/{volume}/cursors':
     parameters: [{$ref: '#/components/parameters/volume'}]
@@ -478,7 +480,7 @@ paths:
       responses: {'200': {description: The answer, content: {application/json: {schema: {$ref: '#/components/schemas/RaftCommitLeadership'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /submit:
     post:
-      summary: 'Put, get, or compare and swap a key of kv.default-volume, and wait until the command is committed'
+      summary: 'Put, get, delete, or compare and swap a key of kv.default-volume, and wait until the command is committed'
       parameters: [{$ref: '#/components/parameters/idempotencyKey'}, {$ref: '#/components/parameters/session'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Submission'}}}}
       responses:
@@ -662,7 +664,7 @@ components:
       required: [kind, key]
       additionalProperties: false
       properties:
-        kind: {enum: [put, get, cas]}
+        kind: {enum: [put, get, cas, delete]}
         key: {type: string}
         value: {type: string, description: For put and cas}
         compare_value: {type: [string, 'null'], description: 'For cas: the expected value; null: the key must be absent'}
@@ -930,11 +932,11 @@ components:
         lease: {type: string}
         contentType: {type: string}
         encrypted: {type: boolean}
-        valueOmitted: {type: boolean, description: 'The entry is a large file, or this is the response to a retried request'}
+        valueOmitted: {type: boolean, description: 'The entry is a large file, or the answer has 4 MiB already'}
         value: {type: string, description: The value if it is UTF-8 text}
         valueBase64: {type: string, description: The value if it is not UTF-8 text}
     Written: {x-record: KeyEntry.Written, type: object, properties: {key: {type: string}, version: {type: string}, existed: {type: boolean}, previous: {$ref: '#/components/schemas/KeyValue'}}}
-    Lease: {x-record: LeaseInfo, type: object, properties: {lease: {type: string}, ttlMs: {type: integer}, remainingMs: {type: integer}, keyCount: {type: integer}, keys: {type: array, items: {type: string}}}}
+    Lease: {x-record: LeaseInfo, type: object, properties: {lease: {type: string}, ttlMs: {type: integer}, remainingMs: {type: integer}, keyCount: {type: integer}, keys: {type: array, items: {type: string}}, epoch: {type: string}}}
     Operation:
       x-record: KeyOperation
       type: object
@@ -1280,7 +1282,7 @@ components:
     KeyEntryIncremented: {x-record: KeyEntry.Incremented, type: object, properties: {key: {type: string}, number: {type: integer}, version: {type: string}}}
     LeaseRequest: {x-record: LeaseInfo.Request, type: object, required: [ttlMs], additionalProperties: false, properties: {ttlMs: {type: integer, minimum: 1000, maximum: 86400000}}}
     LeaseRevoked: {x-record: LeaseInfo.Revoked, type: object, properties: {existed: {type: boolean}, deleted: {type: integer}}}
-    ChangeEventPage: {x-record: ChangeEvent.Page, type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Change'}}, next: {type: string}, more: {type: boolean}, horizon: {type: string}}}
+    ChangeEventPage: {x-record: ChangeEvent.Page, type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Change'}}, next: {type: string}, more: {type: boolean}, horizon: {type: string}, epoch: {type: string}}}
     CursorRequest: {x-record: CursorInfo.Request, type: object, additionalProperties: false, properties: {since: {type: string, default: now}, prefix: {type: string}}}
     CursorMove:
       x-record: CursorInfo.Move

@@ -60,6 +60,9 @@ class ApiServerTest {
     void streamSendsEachChangeOnceAlthoughTheClusterWasUnavailable() throws Exception {
         AtomicInteger calls = new AtomicInteger();
         Kv kv = fake(Kv.class, (proxy, method, arguments) -> {
+            if (method.getName().equals("origin")) {
+                return new Kv.Origin(1, 1, 2);
+            }
             if (!method.getName().equals("changes")) {
                 throw new UnsupportedOperationException(method.getName());
             }

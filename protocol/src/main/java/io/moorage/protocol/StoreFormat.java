@@ -80,6 +80,9 @@ public final class StoreFormat {
     /** A group's time can go back. */
     public static final int TIME_CORRECTION = 15;
 
+    /** The id of a lease of keys does not recur in another store. */
+    public static final int UNIQUE_LEASES = 15;
+
     /** A group keeps only the latest sessions with many results. */
     public static final int LARGE_SESSIONS = 15;
 

@@ -1,8 +1,8 @@
 package io.moorage.sdk;
 
+import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.ChangeEvent;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
@@ -10,55 +10,69 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The changes of a volume in order, each once. It holds no connection between calls. After a failure it can be called again, and continues
- * where it was. Not thread-safe.
+ * The changes of a volume in order, each once. It holds no connection between calls, so it need not be closed. After a failure it can be
+ * called again, and continues where it was. Only {@link #close} is thread-safe.
  */
 @NullMarked
-public final class ChangeWatch {
+public final class ChangeWatch implements AutoCloseable {
     /** Below the minute after which proxies commonly end a silent request. */
     private static final Duration MAX_WAIT = Duration.ofSeconds(20);
 
-    /** Fetches the changes after a position, and waits if there are none. */
+    /** Fetches the changes after a position, and waits if there are none. It fails if that takes longer than the wait and the slack. */
     interface Feed {
-        ChangeEvent.Page after(String position, Duration wait);
+        ChangeEvent.Page after(String position, Duration wait, Duration slack);
     }
 
     private final Feed feed;
+    private final Runnable closing;
     private final LongSupplier nanoTime;
     private final Deque<ChangeEvent> fetched = new ArrayDeque<>();
     private String position;
     private String afterFetched;
 
+    /** The end of each position: @ and the epoch of the volume. Empty until a server has named one. */
+    private String epoch;
+
+    private volatile boolean isClosed;
+
     /** Asks at once, so that "now" becomes a position which a retry cannot move. */
-    ChangeWatch(Feed feed, String since, LongSupplier nanoTime) {
+    ChangeWatch(Feed feed, Runnable closing, String since, LongSupplier nanoTime) {
         this.feed = feed;
+        this.closing = closing;
         this.nanoTime = nanoTime;
-        this.position = since;
-        this.afterFetched = since;
-        fetch(Duration.ZERO);
+        int at = since.indexOf('@');
+        this.epoch = at < 0 ? "" : since.substring(at);
+        this.position = at < 0 ? since : since.substring(0, at);
+        this.afterFetched = position;
+        fetch(Duration.ZERO, Durations.UNLIMITED);
+        if (position.equals("now")) {
+            position = Long.toString(fetched.element().version() - 1);
+        }
     }
 
     /** Waits for the next change. */
     public ChangeEvent next() {
-        return poll(ChronoUnit.CENTURIES.getDuration()).orElseThrow();
+        return poll(Durations.UNLIMITED).orElseThrow();
     }
 
     /**
      * Waits at most so long for the next change.
      *
-     * @throws io.moorage.sdk.http.ApiException.Compacted if the reader has fallen behind what the volume retains;
-     *     list the keys, and watch anew
+     * @throws ApiException.Compacted if the reader has fallen behind what the volume retains, or the volume is another one of the same
+     *     name; start a new watch, and then list the keys
+     * @throws ApiException.Unavailable if the cluster has not answered 5 s after the wait, or for the retry time
      */
     public Optional<ChangeEvent> poll(Duration wait) {
+        if (isClosed) {
+            throw ApiException.failed("the watch is closed", null);
+        }
         long startedNanos = nanoTime.getAsLong();
-        for (Duration left = wait.isNegative() ? Duration.ZERO : wait; fetched.isEmpty(); ) {
-            boolean hasMore = fetch(left.compareTo(MAX_WAIT) < 0 ? left : MAX_WAIT);
-            left = wait.minusNanos(nanoTime.getAsLong() - startedNanos);
-            if (left.toMillis() <= 0) {
-                left = Duration.ZERO;
-                if (fetched.isEmpty() && !hasMore) {
-                    return Optional.empty();
-                }
+        for (Duration left = Durations.left(wait, 0); fetched.isEmpty(); ) {
+            Duration step = Durations.min(left, MAX_WAIT);
+            boolean hasMore = fetch(step, left.minus(step).plus(Durations.GRACE));
+            left = Durations.left(wait, nanoTime.getAsLong() - startedNanos);
+            if (left.isZero() && fetched.isEmpty() && !hasMore) {
+                return Optional.empty();
             }
         }
         ChangeEvent change = fetched.remove();
@@ -66,16 +80,24 @@ public final class ChangeWatch {
         return Optional.of(change);
     }
 
-    private boolean fetch(Duration wait) {
-        ChangeEvent.Page page = feed.after(afterFetched, wait);
+    private boolean fetch(Duration wait, Duration slack) {
+        ChangeEvent.Page page = feed.after(afterFetched + epoch, wait, slack);
         fetched.addAll(page.items());
         afterFetched = page.next();
         position = fetched.isEmpty() ? afterFetched : position;
+        epoch = page.epoch() == null ? epoch : "@" + page.epoch();
         return page.more();
     }
 
-    /** Returns where another watch continues with the change after the last one that this has returned. */
+    /** Returns where another watch continues with the change after the last one that this has returned. No other volume accepts it. */
     public String position() {
-        return position;
+        return position + epoch;
+    }
+
+    /** Ends a wait in another thread, and all later ones, with an {@link ApiException}. */
+    @Override
+    public void close() {
+        isClosed = true;
+        closing.run();
     }
 }

@@ -5,19 +5,22 @@ import io.moorage.sdk.model.KeyComparison;
 import io.moorage.sdk.model.KeyEntry;
 import io.moorage.sdk.model.WithValue;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A lock, or the lead in an election. Each contender writes the key NAME/LEASE, and the oldest key holds the lock. Thread-safe.
+ * A lock, or the lead in an election. Each contender writes the key NAME/LEASE with its lease, and the oldest such key holds the lock.
+ * Thread-safe.
  *
- * <p>A holder that is paused for longer than its lease does not notice that it has lost the lock. So a write that the lock protects must
- * carry the {@link #token}, or the {@link #condition} if it goes to the same volume.
+ * <p>A holder that is paused for longer than its lease does not notice that it has lost the lock. One whose key is deleted notices it
+ * only at its next look, every 1 to 5 s. So a write that the lock protects must carry the {@link #token}, or the {@link #condition} if it
+ * goes to the same volume.
  */
 @NullMarked
 public final class HeldLock implements AutoCloseable {
@@ -37,16 +40,21 @@ public final class HeldLock implements AutoCloseable {
     /** A contender whose lease runs out while it waits joins the queue again. */
     static Optional<HeldLock> acquire(KeysClient keys, String name, String value, Duration ttl, Duration wait) {
         long startedNanos = System.nanoTime();
-        Supplier<Duration> left = () -> wait.minusNanos(System.nanoTime() - startedNanos);
+        Supplier<Duration> left = () -> Durations.left(wait, System.nanoTime() - startedNanos);
+        Supplier<KeysClient> inTime =
+                () -> keys.withConsistency("strong").within(left.get().plus(Durations.GRACE));
         do {
-            RenewedLease lease = keys.lease(ttl);
+            RenewedLease lease = RenewedLease.start(keys, inTime.get(), ttl);
             boolean isHeld = false;
             try {
                 String key = name + "/" + Long.toHexString(lease.id());
-                Long token = keys.put(key, WithValue.utf8(value), lease.id()).version();
+                Long token =
+                        inTime.get().put(key, WithValue.utf8(value), lease.id()).version();
                 HeldLock lock = new HeldLock(lease, key, Objects.requireNonNull(token));
-                isHeld = lock.awaitTurn(keys, name + "/", left);
+                isHeld = lock.awaitTurn(inTime, name, left);
                 if (isHeld) {
+                    KeysClient once = RenewedLease.attempting(keys.withConsistency("strong"), ttl);
+                    lease.renewWhile(() -> once.list(key, true, 1).limit(1).anyMatch(lock::isOwn));
                     return Optional.of(lock);
                 }
             } catch (ApiException.NotFound e) {
@@ -55,44 +63,62 @@ public final class HeldLock implements AutoCloseable {
                 }
             } finally {
                 if (!isHeld) {
-                    lease.close();
+                    lease.close(Durations.GRACE);
                 }
             }
-        } while (left.get().toMillis() > 0);
+        } while (!left.get().isZero());
         return Optional.empty();
     }
 
-    private boolean awaitTurn(KeysClient keys, String prefix, Supplier<Duration> left) {
-        ChangeWatch watch = null;
+    /** Lists the queue. Other keys below the name, such as those of the lock NAME/42, are not in it. */
+    static Stream<KeyEntry> contenders(KeysClient keys, String name, boolean keysOnly) {
+        String prefix = name + "/";
+        return keys.list(prefix, keysOnly, 1000).filter(entry -> {
+            Long lease = entry.lease();
+            // Clients of the REST API may write the id as the API does, in decimal.
+            return lease != null
+                    && (entry.key().equals(prefix + Long.toHexString(lease))
+                            || entry.key().equals(prefix + lease));
+        });
+    }
+
+    private boolean isOwn(KeyEntry entry) {
+        return entry.key().equals(key) && entry.version() == token;
+    }
+
+    private boolean awaitTurn(Supplier<KeysClient> keys, String name, Supplier<Duration> left) {
+        String position = Long.toString(token);
         while (true) {
-            List<Long> queue = keys.withConsistency("strong")
-                    .list(prefix, true, 1000)
-                    .map(KeyEntry::version)
-                    .toList();
-            if (!queue.contains(token) || lease.hasEnded()) {
+            List<KeyEntry> queue = contenders(keys.get(), name, true).toList();
+            if (queue.stream().noneMatch(this::isOwn) || lease.hasEnded()) {
                 return false;
             }
-            if (Collections.min(queue) == token && lease.isValid()) {
+            if (queue.stream().allMatch(entry -> entry.version() >= token) && lease.isValid()) {
                 return true;
             }
-            Duration time = left.get();
-            if (time.toMillis() <= 0) {
+            Duration time = Durations.min(left.get(), MAX_WAIT);
+            if (time.isZero()) {
                 return false;
             }
-            time = time.compareTo(MAX_WAIT) < 0 ? time : MAX_WAIT;
             try {
-                watch = watch == null ? keys.watch(prefix, Long.toString(token)) : watch;
-                watch.poll(time);
+                position = keys.get().changes(name + "/", position, time).next();
             } catch (ApiException.Compacted e) {
-                watch = null;
                 LockSupport.parkNanos(time.toNanos());
             }
         }
     }
 
-    /** Returns the fencing token, which grows from holder to holder. */
+    /** Returns the fencing token, which grows from holder to holder within an {@link #epoch}. */
     public long token() {
         return token;
+    }
+
+    /**
+     * Returns when the volume was created, in ms since 1970; empty if the server is of an earlier release. A new volume of the same name
+     * may start with lower tokens, so a resource that outlives the volume compares epochs first.
+     */
+    public OptionalLong epoch() {
+        return lease.epoch();
     }
 
     /** Returns a comparison that holds only while this lock is held. */
@@ -100,12 +126,17 @@ public final class HeldLock implements AutoCloseable {
         return KeyComparison.hasVersion(key, token);
     }
 
-    /** Whether the lease has certainly not run out. Stop the protected work when this becomes false. */
+    /** Whether the lease has certainly not run out, and the key was there at the last look. Stop the protected work when this becomes false. */
     public boolean isHeld() {
         return lease.isValid();
     }
 
-    /** Releases the lock. */
+    /** Runs an action once if the lock is lost before it is closed: if its key is deleted, or as {@link RenewedLease#onLoss} says. */
+    public void onLoss(Runnable action) {
+        lease.onLoss(action);
+    }
+
+    /** Releases the lock, as {@link RenewedLease#close} does. */
     @Override
     public void close() {
         lease.close();

@@ -13,7 +13,6 @@ import io.moorage.sdk.model.LeaseInfo;
 import io.moorage.sdk.model.WithValue;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.Optional;
@@ -22,16 +21,27 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * One volume as keys with values of up to 1 MiB: transactions, leases, locks and watches. A key and a file of the same name are the same
- * entry. Each write takes effect once, however often it is retried. Thread-safe.
+ * entry. Each write takes effect once, however often it is retried, and returns its first answer. If the cluster no longer has the
+ * values of that answer, the call fails with the code outcome-unknown, and says whether it took effect. Thread-safe.
  */
 @NullMarked
 public final class KeysClient {
+    private static final Duration MAX_SILENCE = ApiRequest.of("GET", "/").maxSilence();
+
     private final ApiClient http;
     private final VolumeView view;
 
+    /** Of each request, besides the time for which it asks the server to wait. */
+    private final Duration maxSilence;
+
     KeysClient(ApiClient http, VolumeView view) {
+        this(http, view, MAX_SILENCE);
+    }
+
+    private KeysClient(ApiClient http, VolumeView view, Duration maxSilence) {
         this.http = http;
         this.view = view;
+        this.maxSilence = maxSilence;
     }
 
     /** Returns the keys as a snapshot has them. They can only be read. */
@@ -46,18 +56,32 @@ public final class KeysClient {
 
     /** Returns a client whose reads are strong, quorum or eventual, instead of the volume's default. */
     public KeysClient withConsistency(String level) {
-        return new KeysClient(http, view.reading(level));
+        return new KeysClient(http, view.reading(level), maxSilence);
     }
 
     KeysClient retryingFor(Duration time) {
         return new KeysClient(http.retryingFor(time), view);
     }
 
+    /** Returns a client whose calls end after a time, if they would not end earlier anyway. */
+    KeysClient within(Duration limit) {
+        return new KeysClient(
+                http.retryingFor(Durations.min(http.retryTime(), limit)), view, Durations.min(maxSilence, limit));
+    }
+
+    boolean isClosed() {
+        return http.isClosed();
+    }
+
+    private ApiRequest request(String method, String base, String rest) {
+        return view.request(method, base, rest).maxSilence(maxSilence);
+    }
+
     private ApiRequest request(String method, String key) {
         if (key.isEmpty()) {
             throw ApiException.invalid("the key is empty; give one of 1 to 1024 bytes");
         }
-        return view.request(method, "/kv/", "/" + ApiRequest.encodeKey(key));
+        return request(method, "/kv/", "/" + ApiRequest.encodeKey(key));
     }
 
     private ApiRequest write(String method, String key) {
@@ -113,10 +137,7 @@ public final class KeysClient {
 
     public KeyTransaction.Outcome commit(KeyTransaction transaction) {
         return http.send(
-                view.request("POST", "/kv/", "")
-                        .query("op", "txn")
-                        .json(transaction)
-                        .onceIn(view.volume()),
+                request("POST", "/kv/", "").query("op", "txn").json(transaction).onceIn(view.volume()),
                 KeyTransaction.Outcome.class);
     }
 
@@ -127,7 +148,7 @@ public final class KeysClient {
 
     /** Lists keys in pages of 1 to 1000. */
     public Stream<KeyEntry> list(String prefix, boolean keysOnly, int pageSize) {
-        ApiRequest request = view.request("GET", "/kv/", "")
+        ApiRequest request = request("GET", "/kv/", "")
                 .query("prefix", prefix)
                 .query("keysOnly", keysOnly)
                 .query("limit", pageSize);
@@ -137,7 +158,7 @@ public final class KeysClient {
         });
     }
 
-    /** Watches the changes from now on of the files and keys that begin with a prefix. */
+    /** Watches the changes from now on of the files and keys that begin with a prefix. To miss nothing, watch first and then list. */
     public ChangeWatch watch(String prefix) {
         return watch(prefix, "now");
     }
@@ -145,25 +166,34 @@ public final class KeysClient {
     /**
      * Watches the changes after a position: oldest, now, a version, or a {@link ChangeWatch#position}.
      *
-     * @throws ApiException.Compacted if they are no longer retained
+     * @throws ApiException.Compacted if they are no longer retained, or the position is of another volume
      */
     public ChangeWatch watch(String prefix, String since) {
-        return new ChangeWatch((position, wait) -> changes(prefix, position, wait), since, System::nanoTime);
+        KeysClient own = retryingFor(http.retryTime());
+        return new ChangeWatch(
+                (position, wait, slack) -> own.within(slack).changes(prefix, position, wait),
+                own.http::close,
+                since,
+                System::nanoTime);
     }
 
-    private ChangeEvent.Page changes(String prefix, String since, Duration wait) {
+    /** The epoch of a position is a parameter of its own, which servers of earlier releases ignore. */
+    ChangeEvent.Page changes(String prefix, String since, Duration wait) {
+        int at = since.indexOf('@');
         return http.send(
-                view.request("GET", "/changes/", "")
+                request("GET", "/changes/", "")
                         .query("prefix", prefix)
-                        .query("since", since)
-                        .query("wait", wait),
+                        .query("since", at < 0 ? since : since.substring(0, at))
+                        .query("epoch", at < 0 ? null : since.substring(at + 1))
+                        .query("wait", wait)
+                        .maxSilence(Durations.min(maxSilence.plus(wait), MAX_SILENCE)),
                 ChangeEvent.Page.class);
     }
 
     /** Grants a lease of 1 s to 24 h. It ends unless {@link #renew} is called in time; {@link #lease} does that. */
     public LeaseInfo grant(Duration ttl) {
         return http.send(
-                view.request("POST", "/leases/", "")
+                request("POST", "/leases/", "")
                         .json(new LeaseInfo.Request(ttl.toMillis()))
                         .onceIn(view.volume()),
                 LeaseInfo.class);
@@ -175,21 +205,17 @@ public final class KeysClient {
      * @throws ApiException.NotFound if it has ended
      */
     public LeaseInfo renew(long lease) {
-        return renew(lease, Duration.ofMinutes(1));
-    }
-
-    LeaseInfo renew(long lease, Duration maxSilence) {
-        return http.send(view.request("POST", "/leases/", "/" + lease).maxSilence(maxSilence), LeaseInfo.class);
+        return http.send(request("POST", "/leases/", "/" + lease), LeaseInfo.class);
     }
 
     /** Ends a lease, and deletes its keys. */
     public LeaseInfo.Revoked revoke(long lease) {
-        return http.send(view.request("DELETE", "/leases/", "/" + lease), LeaseInfo.Revoked.class);
+        return http.send(request("DELETE", "/leases/", "/" + lease).onceIn(view.volume()), LeaseInfo.Revoked.class);
     }
 
     /** Grants a lease that a thread renews until it is closed. */
     public RenewedLease lease(Duration ttl) {
-        return RenewedLease.start(this, ttl);
+        return RenewedLease.start(this, this, ttl);
     }
 
     /**
@@ -201,19 +227,23 @@ public final class KeysClient {
         return campaign(name, "", ttl);
     }
 
-    /** Waits at most so long for a lock. */
+    /**
+     * Waits at most so long for a lock.
+     *
+     * @throws ApiException.Unavailable if the cluster has not answered 5 s after the wait, or for the retry time
+     */
     public Optional<HeldLock> tryLock(String name, Duration ttl, Duration wait) {
         return HeldLock.acquire(this, name, "", ttl, wait);
     }
 
     /** Waits until this client leads an election. That is a lock whose holder publishes a value, such as its address. */
     public HeldLock campaign(String name, String value, Duration ttl) {
-        return HeldLock.acquire(this, name, value, ttl, ChronoUnit.CENTURIES.getDuration())
-                .orElseThrow();
+        return HeldLock.acquire(this, name, value, ttl, Durations.UNLIMITED).orElseThrow();
     }
 
     /** Returns the value of the client that leads an election or holds a lock. Its version is the fencing token. */
     public Optional<KeyEntry> leader(String name) {
-        return withConsistency("strong").list(name + "/").min(Comparator.comparingLong(KeyEntry::version));
+        return HeldLock.contenders(withConsistency("strong"), name, false)
+                .min(Comparator.comparingLong(KeyEntry::version));
     }
 }

@@ -344,7 +344,7 @@ class KvRestTest {
                 504,
                 "timeout");
         assertProblem(rest.send("POST", "/submit", "{\"kind\":\"put\",\"key\":\"a\"}"), 400, "invalid-argument");
-        assertProblem(rest.send("POST", "/submit", "{\"kind\":\"delete\",\"key\":\"a\"}"), 400, "invalid-argument");
+        assertProblem(rest.send("POST", "/submit", "{\"kind\":\"erase\",\"key\":\"a\"}"), 400, "invalid-argument");
     }
 
     /** Returns succeeded, existed and previous_value. */

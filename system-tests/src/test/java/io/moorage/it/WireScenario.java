@@ -42,6 +42,7 @@ final class WireScenario {
             "ruleWarnings",
             "keptVersions",
             "kept",
+            "epoch",
             "verifiedAt",
             "clockAheadMs");
 

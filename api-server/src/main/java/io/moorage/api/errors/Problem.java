@@ -3,6 +3,7 @@ package io.moorage.api.errors;
 import io.javalin.http.Context;
 import io.moorage.client.BodyLengthException;
 import io.moorage.client.MoorageException;
+import io.moorage.client.kv.AnswerLostException;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.sdk.model.ProblemDocument;
@@ -47,7 +48,7 @@ public final class Problem extends HttpError {
         if (e instanceof BodyLengthException) {
             code = "length-mismatch";
         }
-        if (e.mayHaveTakenEffect()) {
+        if (e.mayHaveTakenEffect() && !(e instanceof AnswerLostException)) {
             detail += ". It may nevertheless have taken effect, or may yet do so: look before you repeat it";
         }
         Problem problem = new Problem(status(e.code()), known(code), detail);

@@ -19,11 +19,16 @@ public final class ChangeJson {
     private ChangeJson() {}
 
     public static ChangeEvent.Page page(ChangeSet set) {
+        return page(set, null);
+    }
+
+    static ChangeEvent.Page page(ChangeSet set, Long epoch) {
         return new ChangeEvent.Page(
                 set.changes().stream().map(ChangeJson::of).toList(),
                 set.next().toString(),
                 set.more(),
-                set.feed().getHorizon());
+                set.feed().getHorizon(),
+                epoch);
     }
 
     public static ChangeEvent of(Change change) {

@@ -23,8 +23,11 @@ public final class LeasesApi {
         if (body.ttlMs() == null) {
             throw Problem.invalid("'ttlMs' is missing: the lease's time to live, 1000 to 86400000");
         }
+        Kv kv = kv(exchange);
+        long epoch = kv.origin(0).epoch();
         LeaseInfo json = KvJson.of(
-                kv(exchange).grantLease(Duration.ofMillis(body.ttlMs()), exchange.once(exchange.callOptions())), null);
+                        kv.grantLease(Duration.ofMillis(body.ttlMs()), exchange.once(exchange.callOptions())), null)
+                .inEpoch(epoch);
         exchange.context().header("Location", "/leases/" + exchange.pathParam("volume") + "/" + json.lease());
         exchange.json(201, json);
     }
@@ -41,7 +44,7 @@ public final class LeasesApi {
     }
 
     public void revoke(HttpExchange exchange) throws IOException {
-        LeaseResult result = kv(exchange).revoke(id(exchange), exchange.callOptions());
+        LeaseResult result = kv(exchange).revoke(id(exchange), exchange.once(exchange.callOptions()));
         exchange.json(200, new LeaseInfo.Revoked(result.hasLease(), result.getDeleted()));
     }
 

@@ -52,7 +52,7 @@ public final class RaftApi {
     }
 
     /**
-     * @param kind put, get or cas
+     * @param kind put, get, cas or delete
      * @param compareValue what cas compares the present value with; null: the key must be absent
      */
     private record Submission(String kind, String key, String value, String compareValue) {
@@ -68,6 +68,7 @@ public final class RaftApi {
             switch (kind == null ? "" : kind) {
                 case "get" -> transact.addSuccess(KvOperations.get(key));
                 case "put" -> transact.addSuccess(put());
+                case "delete" -> transact.addSuccess(KvOperations.delete(key));
                 case "cas" ->
                     transact.addCompare(
                                     compareValue == null
@@ -75,7 +76,7 @@ public final class RaftApi {
                                             : KvOperations.ifValue(key, ByteString.copyFromUtf8(compareValue)))
                             .addSuccess(put())
                             .addOtherwise(KvOperations.get(key));
-                default -> throw Problem.invalid("kind '" + kind + "' must be put, get or cas");
+                default -> throw Problem.invalid("kind '" + kind + "' must be put, get, cas or delete");
             }
             return transact.build();
         }
@@ -118,8 +119,8 @@ public final class RaftApi {
             boolean succeeded = result.getTransact().getSucceeded();
             KvOperation done = succeeded ? transact.getSuccess(0) : transact.getOtherwise(0);
             KvResult answer = result.getTransact().getResults(0);
-            boolean existed = done.hasPut() ? answer.getExisted() : answer.hasEntry();
-            KeyEntry before = KvJson.of(done.hasPut() ? answer.getPrevious() : answer.getEntry(), existed);
+            boolean existed = done.hasGet() ? answer.hasEntry() : answer.getExisted();
+            KeyEntry before = KvJson.of(done.hasGet() ? answer.getEntry() : answer.getPrevious(), existed);
             long index = result.getVersion();
             exchange.json(
                     200,

@@ -245,11 +245,20 @@ final class AuthorizedKv implements Kv {
 
     @Override
     public AwaitResponse await(long version, CallOptions call) {
-        // Reveals only the log position, which every reader of any key needs to follow changes.
+        return visible().await(version, call);
+    }
+
+    @Override
+    public Origin origin(long version) {
+        return visible().origin(version);
+    }
+
+    /** For calls that reveal only positions in the log, which every reader of any key needs to follow changes. */
+    private Kv visible() {
         if (!authorizer.sees(volume)) {
             authorizer.check(Permission.LIST, Scope.below(volume, ""));
         }
-        return kv.get().await(version, call);
+        return kv.get();
     }
 
     @Override

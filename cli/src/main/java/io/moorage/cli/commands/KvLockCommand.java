@@ -87,8 +87,9 @@ final class KvLockCommand extends CliCommand implements IExitCodeGenerator {
                     process.destroy();
                     throw Failure.of(
                             ExitCode.UNAVAILABLE,
-                            "the lock " + place + " was lost because its lease could not be renewed; the command was"
-                                    + " stopped");
+                            "the lock " + place
+                                    + " was lost because its lease could not be renewed or its key was deleted;"
+                                    + " the command was stopped");
                 }
             }
             return process.exitValue();

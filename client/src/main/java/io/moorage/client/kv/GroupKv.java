@@ -6,6 +6,7 @@ import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
+import io.moorage.client.kv.Kv.KvPutOptions;
 import io.moorage.client.rpc.ChangeCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.protocol.GroupId;
@@ -26,6 +27,8 @@ import io.moorage.protocol.v1.Lease;
 import io.moorage.protocol.v1.LeaseResult;
 import io.moorage.protocol.v1.ListRequest;
 import io.moorage.protocol.v1.ListResponse;
+import io.moorage.protocol.v1.ListVolumesRequest;
+import io.moorage.protocol.v1.ListVolumesResponse;
 import io.moorage.protocol.v1.LoggedCommand;
 import io.moorage.protocol.v1.ReadLeaseRequest;
 import io.moorage.protocol.v1.ReadLeaseResponse;
@@ -43,7 +46,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Implements {@link Kv} by commands and reads of the volume's home group. */
 public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, VolumeStore store, LeaseRenewer leases)
@@ -102,7 +104,10 @@ public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, V
         TransactResult result = transact(
                 Transact.newBuilder()
                         .addCompare(expected)
-                        .addSuccess(KvOperations.put(expected.getKey(), value, options))
+                        .addSuccess(KvOperations.put(
+                                expected.getKey(),
+                                value,
+                                new KvPutOptions(options.contentType(), options.leaseId(), false)))
                         .addOtherwise(KvOperations.get(expected.getKey()))
                         .build(),
                 call);
@@ -185,13 +190,14 @@ public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, V
     public Result submit(Transact transact, CallOptions call) {
         Command.Builder command = Command.newBuilder().setTransact(transact);
         Result result = calls.submit(volume, command, call);
-        // The remembered result of a retried command lacks the entries that were read. A read-only transaction can be
-        // repeated.
-        boolean writes = Stream.concat(transact.getSuccessList().stream(), transact.getOtherwiseList().stream())
-                .anyMatch(operation -> !operation.hasGet() && !operation.hasRange());
-        return result.getReplayed() && !writes
-                ? calls.submit(volume, command, call.withIdempotencyKey(Optional.empty()))
-                : result;
+        // A read-only transaction can run again.
+        if (result.getReplayed()
+                && !AnswerLostException.writes(transact.getSuccessList())
+                && !AnswerLostException.writes(transact.getOtherwiseList())) {
+            result = calls.submit(volume, command, call.withIdempotencyKey(Optional.empty()));
+        }
+        AnswerLostException.check(transact, result);
+        return result;
     }
 
     @Override
@@ -253,6 +259,26 @@ public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, V
                 new Position(answer.getNextVersion(), answer.getNextOrdinal()),
                 answer.getMore(),
                 answer.getFeed());
+    }
+
+    @Override
+    public Origin origin(long version) {
+        return origin(Consistency.CONSISTENCY_EVENTUAL)
+                .filter(origin -> origin.appliedVersion() >= version)
+                .or(() -> origin(Consistency.CONSISTENCY_STRONG))
+                .orElseThrow(() -> new MoorageException(
+                        ErrorCode.ERROR_CODE_VOLUME_NOT_FOUND,
+                        "there is no volume '" + volume.name() + "'; create it first"));
+    }
+
+    private Optional<Origin> origin(Consistency consistency) {
+        ListVolumesResponse found = calls.listVolumes(
+                volume.group(),
+                ListVolumesRequest.newBuilder().setId(volume.id()),
+                CallOptions.DEFAULT.withConsistency(consistency));
+        return found.getVolumesList().stream()
+                .findFirst()
+                .map(state -> new Origin(state.getCreatedAtMs(), state.getId(), found.getAppliedVersion()));
     }
 
     @Override

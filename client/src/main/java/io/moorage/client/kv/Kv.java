@@ -109,7 +109,19 @@ public interface Kv {
      */
     record ChangeSet(List<Change> changes, Position next, boolean more, ChangeFeed feed) {}
 
+    /**
+     * Tells a volume from others of the same name, whose versions may be the same.
+     *
+     * @param epoch when the volume was created, in ms since 1970
+     * @param firstVersion of the command that created it
+     * @param appliedVersion the newest version of the replica that has answered
+     */
+    record Origin(long epoch, long firstVersion, long appliedVersion) {}
+
     VolumeRef volume();
+
+    /** Returns the origin of the volume. Any replica answers if it has reached the version; else the leader does. */
+    Origin origin(long version);
 
     /**
      * Returns empty if the key does not exist.

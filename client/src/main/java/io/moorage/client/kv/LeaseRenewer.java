@@ -11,6 +11,7 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +41,7 @@ public final class LeaseRenewer implements AutoCloseable {
         private volatile long validUntilNanos;
 
         private volatile boolean ended;
+        private volatile BooleanSupplier isWanted = () -> true;
 
         private RenewedLease(Kv kv, long id, Duration ttl, long startNanos) {
             this.kv = kv;
@@ -62,6 +64,11 @@ public final class LeaseRenewer implements AutoCloseable {
             return !ended && validUntilNanos - System.nanoTime() > 0;
         }
 
+        /** Ends the lease at the first renewal at which a condition is false. If that throws, the renewal has failed. */
+        void renewWhile(BooleanSupplier condition) {
+            isWanted = condition;
+        }
+
         private void startRenewal() {
             if (!ended && renewing.compareAndSet(false, true)) {
                 renewals.execute(this::renew);
@@ -71,6 +78,10 @@ public final class LeaseRenewer implements AutoCloseable {
         private void renew() {
             long startNanos = System.nanoTime();
             try {
+                if (!isWanted.getAsBoolean()) {
+                    close();
+                    return;
+                }
                 kv.keepAlive(id, CallOptions.DEFAULT.withDeadline(ttl));
                 validUntilNanos = startNanos + ttl.toNanos();
             } catch (MoorageException e) {

@@ -44,7 +44,7 @@ public final class Lock {
             return KvOperations.ifVersion(key, token);
         }
 
-        /** Whether the lock is certainly held at this moment. */
+        /** Whether the lease has certainly not run out, and the key was there at its last renewal. */
         public boolean isHeld() {
             return lease.isLive();
         }

@@ -51,6 +51,9 @@ final class LockQueue {
         boolean done = false;
         try {
             long token = join(lease, value, CallOptions.DEFAULT);
+            lease.renewWhile(() -> kv.get(key(lease.id()), CallOptions.DEFAULT.withDeadline(ttl))
+                    .filter(own -> own.getEntry().getVersion() == token)
+                    .isPresent());
             done = awaitTurn(lease, token, wait, CallOptions.DEFAULT);
             return done ? Optional.of(new Lock.Held(key(lease.id()), lease, token)) : Optional.empty();
         } finally {
@@ -100,9 +103,15 @@ final class LockQueue {
 
     /** Whether the line has any key, by a quorum read. */
     boolean isContested() {
-        return !kv.range(prefix, "", 1, true, CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_QUORUM))
-                .entries()
+        return !waiting(true, CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_QUORUM))
                 .isEmpty();
+    }
+
+    /** Other keys below the name, such as those of the lock NAME/42, are not in this line. */
+    private boolean isContender(KeyValue found) {
+        long lease = found.getEntry().getLeaseId();
+        String key = found.getEntry().getKey();
+        return lease != 0 && (key.equals(key(lease)) || key.equals(prefix + lease));
     }
 
     private String key(long lease) {
@@ -114,7 +123,7 @@ final class LockQueue {
         String after = "";
         do {
             KvPage page = kv.range(prefix, after, PAGE, keysOnly, call);
-            found.addAll(page.entries());
+            page.entries().stream().filter(this::isContender).forEach(found::add);
             after = page.next();
         } while (!after.isEmpty());
         return found;

@@ -33,6 +33,11 @@ public record Position(long version, int ordinal) {
                 matcher.group(2) == null ? WHOLE : Integer.parseInt(matcher.group(2)));
     }
 
+    /** Whether a volume can have this position: it has reached the version, and no change of it is older than itself. */
+    public boolean canBeOf(Kv.Origin origin) {
+        return version <= origin.appliedVersion() && (ordinal == WHOLE || version >= origin.firstVersion());
+    }
+
     @Override
     public String toString() {
         return ordinal == WHOLE ? Long.toString(version) : version + "-" + ordinal;

@@ -112,7 +112,7 @@ class LockTest {
         synchronized KvResult put(String key, long lease) {
             version += 4096;
             KeyValue value = KeyValue.newBuilder()
-                    .setEntry(Entry.newBuilder().setKey(key).setVersion(version))
+                    .setEntry(Entry.newBuilder().setKey(key).setVersion(version).setLeaseId(lease))
                     .setValue(ByteString.EMPTY)
                     .build();
             values.put(key, value);

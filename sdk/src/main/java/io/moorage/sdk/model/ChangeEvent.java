@@ -33,10 +33,16 @@ public record ChangeEvent(
      *
      * @param next the {@code since} of the next page
      * @param horizon changes up to this version are no longer retained
+     * @param epoch when the volume was created, in ms since 1970; null from earlier releases
      */
     public record Page(
             List<ChangeEvent> items,
             String next,
             boolean more,
-            @AsText long horizon) {}
+            @AsText long horizon,
+            @Omitted @AsText @Nullable Long epoch) {
+        public Page(List<ChangeEvent> items, String next, boolean more, long horizon) {
+            this(items, next, more, horizon, null);
+        }
+    }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * A key with its version. Its value is in {@code value} if that is UTF-8, else in {@code valueBase64}; {@link #bytes} reads either.
  *
  * @param encrypted whether only S3 can read the value
- * @param valueOmitted whether the entry is a large file, or this is the answer to a repeated request
+ * @param valueOmitted whether the entry is a large file, or the answer has 4 MiB of values already
  */
 @NullMarked
 public record KeyEntry(

@@ -102,6 +102,10 @@ public record KeyOperation(
         if (!isEquality || test.size() != null || test.lease() != null) {
             throw new IllegalArgumentException("a compare-and-swap cannot test " + test + "; use a transaction");
         }
+        if ("cas".equals(kind)) {
+            throw new IllegalArgumentException(
+                    "a compare-and-swap has one comparison, and cannot also test " + test + "; use a transaction");
+        }
         Boolean exists = test.exists();
         return new KeyOperation(
                 "cas",

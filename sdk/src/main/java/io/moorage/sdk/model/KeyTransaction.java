@@ -2,6 +2,7 @@ package io.moorage.sdk.model;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -16,12 +17,19 @@ public record KeyTransaction(
         return new KeyTransaction(List.of(comparisons), null, null);
     }
 
+    /** Adds operations that run if all comparisons hold. */
     public KeyTransaction thenDo(KeyOperation... operations) {
-        return new KeyTransaction(compare, List.of(operations), otherwise);
+        return new KeyTransaction(compare, joined(then, operations), otherwise);
     }
 
+    /** Adds operations that run if a comparison does not hold. */
     public KeyTransaction elseDo(KeyOperation... operations) {
-        return new KeyTransaction(compare, then, List.of(operations));
+        return new KeyTransaction(compare, then, joined(otherwise, operations));
+    }
+
+    private static List<KeyOperation> joined(@Nullable List<KeyOperation> earlier, KeyOperation[] more) {
+        return Stream.concat(earlier == null ? Stream.empty() : earlier.stream(), List.of(more).stream())
+                .toList();
     }
 
     /** Which branch has run, and one result for each of its operations. */

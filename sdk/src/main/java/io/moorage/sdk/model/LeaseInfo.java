@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
  * A lease. When it ends, the keys that were put with it are deleted.
  *
  * @param keys only when one lease is shown
+ * @param epoch when the volume was created, in ms since 1970; only when a lease is granted, and not from earlier releases
  */
 @NullMarked
 public record LeaseInfo(
@@ -15,7 +16,16 @@ public record LeaseInfo(
         long ttlMs,
         long remainingMs,
         long keyCount,
-        @Omitted @Nullable List<String> keys) {
+        @Omitted @Nullable List<String> keys,
+        @Omitted @AsText @Nullable Long epoch) {
+    public LeaseInfo(long lease, long ttlMs, long remainingMs, long keyCount, @Nullable List<String> keys) {
+        this(lease, ttlMs, remainingMs, keyCount, keys, null);
+    }
+
+    public LeaseInfo inEpoch(long value) {
+        return new LeaseInfo(lease, ttlMs, remainingMs, keyCount, keys, value);
+    }
+
     /** Asks for a lease of 1,000 to 86,400,000 ms. */
     public record Request(@Omitted @Nullable Long ttlMs) {}
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public record RaftCommit(long index, long term, JsonNode command) {
-    /** A put, get or cas. Without a value to compare with, cas needs the key to be absent. */
+    /** A put, get, cas or delete. Without a value to compare with, cas needs the key to be absent. */
     public record Submission(
             @Omitted @Nullable String kind,
             @Omitted @Nullable String key,
@@ -36,7 +36,7 @@ public record RaftCommit(long index, long term, JsonNode command) {
 
             @Omitted @Nullable Boolean encrypted) {}
 
-    /** The answer to a put or a cas. */
+    /** The answer to a put, a cas or a delete. */
     public record Replaced(
             @JsonProperty("log_index") long logIndex,
             @JsonProperty("is_leader") boolean isLeader,

@@ -80,9 +80,10 @@ public record ChangesPage(List<Change> changes, long nextVersion, int nextOrdina
         if (afterVersion < feed.getHorizon()) {
             throw new Refusal(Failure.newBuilder()
                     .setCode(ErrorCode.ERROR_CODE_COMPACTED)
-                    .setMessage("changes of volume '" + volume.getSpec().getName() + "' are kept from version "
-                            + (feed.getHorizon() + 1) + " on, and those after " + afterVersion
-                            + " were asked for: read the entries as they are now, then follow from there")
+                    .setMessage(
+                            "changes of volume '" + volume.getSpec().getName() + "' are kept from version "
+                                    + (feed.getHorizon() + 1) + " on, and those after " + afterVersion
+                                    + " were asked for: note a position, read the entries as they are now, then follow from there")
                     .setCurrentVersion(feed.getHorizon())
                     .build());
         }

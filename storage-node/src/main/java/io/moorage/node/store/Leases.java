@@ -167,7 +167,10 @@ final class Leases {
                             + " keys to one lease, or revoke some");
         }
         Lease lease = Lease.newBuilder()
-                .setId(context.version)
+                .setId(
+                        holder.isEmpty()
+                                ? volume.newLeaseId(context, id -> leases.containsKey(new Id(volume.id, id)))
+                                : context.version)
                 .setTtlMs(ttlMs)
                 .setExpiresAtMs(context.leaseMs + ttlMs)
                 .setHolder(holder)

@@ -52,9 +52,10 @@ final class Sessions {
 
     private record ClientId(long high, long low) {}
 
-    private record StoredResult(int slot, Result result) {}
+    /** @param isWhole whether the result is known to lack nothing, which is not known after a restart */
+    private record StoredResult(int slot, Result result, boolean isWhole) {}
 
-    private static final class Session {
+    private final class Session {
         /** The client will not retry requests with lower numbers. */
         long acknowledgedBelow;
 
@@ -66,21 +67,25 @@ final class Sessions {
         /** Slots that have a record in the store, whether in use or not: 0 to this, exclusively. */
         int records;
 
-        void put(long sequence, int slot, Result result) {
-            results.put(sequence, new StoredResult(slot, result));
-            usedSlots.set(slot);
+        void put(long sequence, StoredResult stored) {
+            results.put(sequence, stored);
+            usedSlots.set(stored.slot());
         }
 
         void acknowledgeBelow(long sequence) {
             acknowledgedBelow = Math.max(acknowledgedBelow, sequence);
             while (!results.isEmpty() && results.firstKey() < acknowledgedBelow) {
-                usedSlots.clear(results.pollFirstEntry().getValue().slot());
+                StoredResult obsolete = results.pollFirstEntry().getValue();
+                usedSlots.clear(obsolete.slot());
+                wholeResults.remove(obsolete.result().getVersion());
             }
         }
     }
 
     /** Ordered by the last request, oldest first. */
     private final LinkedHashMap<ClientId, Session> sessions = new LinkedHashMap<>();
+
+    private final WholeResults wholeResults = new WholeResults();
 
     static Sessions load(KeyValueReader store) {
         Sessions sessions = new Sessions();
@@ -107,7 +112,7 @@ final class Sessions {
                 session.acknowledgedBelow = Math.max(session.acknowledgedBelow, value.getLong());
                 session.lastVersion = Math.max(session.lastVersion, value.getLong());
                 int slot = key.getInt();
-                session.put(sequence, slot, Result.parseFrom(value));
+                session.put(sequence, new StoredResult(slot, Result.parseFrom(value), false));
                 session.records = slot + 1;
             }
         } catch (InvalidProtocolBufferException e) {
@@ -115,6 +120,7 @@ final class Sessions {
         }
         last.acknowledgeBelow(last.acknowledgedBelow);
         sessions.clear();
+        wholeResults.clear();
         found.entrySet().stream()
                 .sorted(Comparator.comparingLong(client -> client.getValue().lastVersion))
                 .forEach(client -> sessions.put(client.getKey(), client.getValue()));
@@ -161,10 +167,15 @@ final class Sessions {
         if (session != null) {
             StoredResult stored = session.results.get(request.getSequence());
             if (stored != null) {
-                return stored.result().toBuilder()
-                        .clearVolumeId()
-                        .setReplayed(true)
-                        .build();
+                Result whole = stored.isWhole()
+                        ? stored.result()
+                        : wholeResults.get(stored.result().getVersion());
+                return (whole == null ? stored.result() : whole)
+                        .toBuilder()
+                                .clearVolumeId()
+                                .setReplayed(true)
+                                .setWhole(whole != null && whole.hasTransact())
+                                .build();
             }
         }
         boolean forgotten = session == null
@@ -182,7 +193,7 @@ final class Sessions {
                 "this request was sent before, and what became of it is no longer known: look at the entry, then decide");
     }
 
-    /** Keeps a result, without its large parts, until the client acknowledges it. */
+    /** Keeps a result until the client acknowledges it. Its large parts are only in {@link WholeResults}. */
     void remember(Transaction transaction, RequestId request, Result result, long version) {
         ClientId client = new ClientId(request.getClientHigh(), request.getClientLow());
         Session known = sessions.remove(client);
@@ -195,7 +206,11 @@ final class Sessions {
         }
         Result slim = withoutLargeParts(result);
         int slot = session.usedSlots.nextClearBit(0);
-        session.put(request.getSequence(), slot, slim);
+        boolean isWhole = slim.equals(result);
+        session.put(request.getSequence(), new StoredResult(slot, slim, isWhole));
+        if (!isWhole && !result.hasMount()) {
+            wholeResults.add(result);
+        }
         session.records = Math.max(session.records, slot + 1);
         transaction.put(
                 Family.SESSIONS,
@@ -218,22 +233,22 @@ final class Sessions {
                 .map(Map.Entry::getKey)
                 .toList();
         for (ClientId client : large.subList(0, Math.max(0, large.size() - MAX_LARGE_SESSIONS))) {
-            int records = sessions.remove(client).records;
-            for (int slot = 0; slot < records; slot++) {
-                transaction.delete(Family.SESSIONS, Keys.session(client.high, client.low, slot));
-            }
+            forget(transaction, client);
         }
     }
 
     private void evict(Transaction transaction) {
         while (sessions.size() > StoreLimits.MAX_SESSIONS) {
-            Map.Entry<ClientId, Session> eldest = sessions.entrySet().iterator().next();
-            ClientId client = eldest.getKey();
-            for (int slot = 0; slot < eldest.getValue().records; slot++) {
-                transaction.delete(Family.SESSIONS, Keys.session(client.high, client.low, slot));
-            }
-            sessions.remove(client);
+            forget(transaction, sessions.keySet().iterator().next());
         }
+    }
+
+    private void forget(Transaction transaction, ClientId client) {
+        Session session = sessions.remove(client);
+        for (int slot = 0; slot < session.records; slot++) {
+            transaction.delete(Family.SESSIONS, Keys.session(client.high, client.low, slot));
+        }
+        session.acknowledgeBelow(Long.MAX_VALUE);
     }
 
     private static byte[] record(long sequence, long acknowledgedBelow, long version, Result result) {

@@ -32,6 +32,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 
 /** A volume in memory: its spec, counters and pins. Used by the apply thread only. */
@@ -241,6 +242,27 @@ final class VolumeState {
                 .getAsLong();
         ownerId = (hash | Long.MIN_VALUE) & ~1;
         dirty = true;
+    }
+
+    /**
+     * Draws the id of a lease of keys, from 2^52 to below 2^53. Versions recur in a store that was wiped or set back, and in other groups.
+     * With a version as its id, a former holder would renew and revoke the lease of a stranger.
+     */
+    long newLeaseId(ApplyContext context, LongPredicate isTaken) {
+        if (context.format() < StoreFormat.UNIQUE_LEASES) {
+            return context.version;
+        }
+        long drawn = ownerId;
+        do {
+            long hash = Hashing.xxh3_64()
+                    .hashStream()
+                    .putLong(drawn)
+                    .putLong(context.version)
+                    .putLong(context.timeMs)
+                    .getAsLong();
+            drawn = (hash >>> 12) | (1L << 52);
+        } while (isTaken.test(drawn));
+        return drawn;
     }
 
     /** Marks all extents as outdated if the spec asks for another form than before. @param format of the store */

@@ -207,18 +207,21 @@ class BackgroundStepsProperties {
                     if (command.hasUpdateVolume()) {
                         command.getUpdateVolumeBuilder().getSpecBuilder().setName(name);
                     }
-                    long version =
+                    Result result =
                             applyAndCompare(batch.toBuilder().clearCommands().addCommands(command));
                     if (isKv) {
-                        keys.apply(each, version);
+                        keys.apply(each, result);
                     } else {
-                        versions.apply(each, version, atOnce.store.position().timeMs());
+                        versions.apply(
+                                each,
+                                result.getVersion(),
+                                atOnce.store.position().timeMs());
                     }
                 }
             }
         }
 
-        private long applyAndCompare(CommandBatch.Builder batch) {
+        private Result applyAndCompare(CommandBatch.Builder batch) {
             Result expected = atOnce.apply(batch);
             Result actual = inSteps.apply(batch);
             // These have the usage or the history, which depend on the copy.
@@ -227,7 +230,7 @@ class BackgroundStepsProperties {
             } else {
                 assertThat(actual).as("%s", batch).isEqualTo(expected);
             }
-            return actual.getVersion();
+            return actual;
         }
     }
 }

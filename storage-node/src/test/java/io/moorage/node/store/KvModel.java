@@ -7,6 +7,7 @@ import io.moorage.protocol.v1.Compare;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.Relation;
+import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.Transact;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,7 +40,8 @@ final class KvModel {
     boolean succeeded;
 
     /** Returns the error that the store must give, or null. */
-    ErrorCode apply(Command command, long version) {
+    ErrorCode apply(Command command, Result result) {
+        long version = result.getVersion();
         return switch (command.getOperationCase()) {
             case PUT -> {
                 write(
@@ -67,7 +69,7 @@ final class KvModel {
             case TRANSACT -> transact(command.getTransact(), version);
             case GRANT_LEASE -> {
                 long ttl = command.getGrantLease().getTtlMs();
-                leases.put(version, new LeaseItem(ttl, leaseMs + ttl));
+                leases.put(result.getLease().getLease().getId(), new LeaseItem(ttl, leaseMs + ttl));
                 yield null;
             }
             case KEEP_LEASE_ALIVE -> {

@@ -51,6 +51,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.LongRange;
@@ -113,7 +115,7 @@ class KvStoreProperties {
             ApplyOutcome one = first.apply(1, i, log.get(i));
             assertThat(second.apply(1, i, log.get(i)).results()).isEqualTo(one.results());
             for (int c = 0; i > 0 && c < one.results().size(); c++) {
-                model.apply(log.get(i).getCommands(c), one.results().get(c).getVersion());
+                model.apply(log.get(i).getCommands(c), one.results().get(c));
             }
             switch (random.nextInt(5)) {
                 case 0 -> second.flush();
@@ -134,8 +136,30 @@ class KvStoreProperties {
         assertThat(GroupStoreProperties.dump(form.apply(restarted))).isEqualTo(GroupStoreProperties.dump(straight));
     }
 
+    @Example
+    void leaseIdsDoNotRecurInAStoreThatRepeatsItsVersions() {
+        Command grant = Command.newBuilder()
+                .setGrantLease(GrantLease.newBuilder().setTtlMs(1000))
+                .build();
+        LongStream ids = LongStream.rangeClosed(1, 20).map(timeMs -> {
+            GroupStore store = new GroupStore(StoreFormatTest.emptyStore(StoreFormat.NEWEST));
+            store.apply(1, 0, createVolume());
+            CommandBatch batch = CommandBatch.newBuilder()
+                    .setTimestampMs(timeMs)
+                    .addCommands(grant)
+                    .build();
+            return store.apply(1, 1, batch)
+                    .results()
+                    .get(0)
+                    .getLease()
+                    .getLease()
+                    .getId();
+        });
+        assertThat(ids).doesNotHaveDuplicates().allMatch(id -> id > 0 && id < 1L << 53);
+    }
+
     static void check(long seed, Command command, Result result, KvModel model) {
-        ErrorCode expected = model.apply(command, result.getVersion());
+        ErrorCode expected = model.apply(command, result);
         ErrorCode actual = result.hasFailure() ? result.getFailure().getCode() : null;
         assertThat(actual).as("seed %d, %s → %s", seed, command, result).isEqualTo(expected);
         if (expected != null || !command.hasTransact()) {

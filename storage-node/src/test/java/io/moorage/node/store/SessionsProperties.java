@@ -2,14 +2,18 @@ package io.moorage.node.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.kv.Transaction;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.KeyValue;
+import io.moorage.protocol.v1.KvResult;
 import io.moorage.protocol.v1.RequestId;
 import io.moorage.protocol.v1.Result;
+import io.moorage.protocol.v1.TransactResult;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -143,5 +147,44 @@ class SessionsProperties {
                 .setSequence(sequence)
                 .setAcknowledgedBelow(acknowledgedBelow)
                 .build();
+    }
+
+    @Example
+    void largeResultsAreReplayedWholeWithinABound() {
+        MemoryKeyValueStore store = new MemoryKeyValueStore();
+        Sessions sessions = Sessions.load(store);
+        TransactResult large = TransactResult.newBuilder()
+                .addResults(KvResult.newBuilder()
+                        .setPrevious(KeyValue.newBuilder().setValue(ByteString.copyFrom(new byte[1 << 20]))))
+                .build();
+        Transaction transaction = new Transaction(store);
+        int fitting = (int) (WholeResults.MAX_BYTES >> 20) - 1;
+        for (int client = 1; client <= fitting + 1; client++) {
+            sessions.remember(
+                    transaction,
+                    request(client, 1, 1),
+                    Result.newBuilder().setVersion(client).setTransact(large).build(),
+                    client);
+        }
+        assertThat(sessions.replay(request(1, 1, 1)).getWhole()).isFalse();
+        // Acknowledged results make room, so a busy client does not evict the others.
+        for (int sequence = 2; sequence < 100; sequence++) {
+            sessions.remember(
+                    transaction,
+                    request(fitting, sequence, sequence),
+                    Result.newBuilder()
+                            .setVersion(100L + sequence)
+                            .setTransact(large)
+                            .build(),
+                    100L + sequence);
+        }
+        Result kept = sessions.replay(request(2, 1, 1));
+        assertThat(kept.getWhole()).isTrue();
+        assertThat(kept.getTransact()).isEqualTo(large);
+        store.write(List.of(), transaction.mutations());
+        Result afterRestart = Sessions.load(store).replay(request(2, 1, 1));
+        assertThat(afterRestart.getWhole()).isFalse();
+        assertThat(afterRestart.getTransact().getResults(0).getPrevious().getValueOmitted())
+                .isTrue();
     }
 }

@@ -60,7 +60,7 @@ class StoreFormatTest {
         "12, -336536798622373631",
         "13, 5450678180615720633",
         "14, -2738479270229264077",
-        "15, -6516412112799323688"
+        "15, 2115132335496632359"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -259,7 +259,7 @@ class StoreFormatTest {
             model.leaseMs += batch.getElapsedMs();
             List<Result> results = apply(store, round, batch);
             for (int i = 0; i < results.size(); i++) {
-                model.apply(batch.getCommands(i), results.get(i).getVersion());
+                model.apply(batch.getCommands(i), results.get(i));
             }
         }
     }
