@@ -165,6 +165,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
       summary: 'Write many small files and directories, each as a PUT would; not atomic'
+      parameters: [{$ref: '#/components/parameters/session'}]
       requestBody: {description: At most 2 MiB, required: true, content: {application/json: {schema: {$ref: '#/components/schemas/FileBatch'}}}}
       responses:
         '200': {description: 'A result for each file, in their order: its key and status 200, or its key and the members of a problem', content: {application/json: {schema: {$ref: '#/components/schemas/FileBatchResults'}}}}
@@ -218,9 +219,11 @@ paths:
         '200': {description: Replaced an existing file, content: {application/json: {schema: {$ref: '#/components/schemas/Entry'}}}}
         default: {$ref: '#/components/responses/Problem'}
     post:
-      summary: 'Append to a file, or move or copy a file or directory'
+      summary: 'Append to a file, upload one in parts, or move or copy a file or directory'
       parameters:
-        - {name: op, in: query, required: true, schema: {enum: [append, move, copy]}}
+        - {name: op, in: query, required: true, schema: {enum: [append, move, copy, begin-upload, upload-part, complete-upload, abort-upload]}}
+        - {name: upload, in: query, description: The id that begin-upload has returned, schema: {type: string}}
+        - {name: part, in: query, schema: {type: integer, minimum: 1, maximum: 10000}}
         - {name: to, in: query, schema: {type: string}}
         - {name: overwrite, in: query, schema: {type: boolean}}
         - {name: toVersion, in: query, description: Replace the target only if it has this version, schema: {type: string}}
@@ -229,13 +232,15 @@ paths:
         - {$ref: '#/components/parameters/asOf'}
         - {name: X-Append-Offset, in: header, schema: {type: integer}}
         - {$ref: '#/components/parameters/session'}
+      requestBody: {content: {application/octet-stream: {}, application/json: {schema: {$ref: '#/components/schemas/FileParts'}}}}
       responses:
-        '200': {description: 'The entry, or the number of moved or copied entries', content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Entry'}, {$ref: '#/components/schemas/FileListingTransferred'}]}}}}
+        '204': {description: The upload is aborted}
+        '200': {description: 'The entry, the number of moved or copied entries, or a step of an upload', content: {application/json: {schema: {anyOf: [{$ref: '#/components/schemas/Entry'}, {$ref: '#/components/schemas/FileListingTransferred'}, {$ref: '#/components/schemas/FilePartsStep'}]}}}}
         default: {$ref: '#/components/responses/Problem'}
-        '201': {description: An append has created the file, content: {application/json: {schema: {$ref: '#/components/schemas/Entry'}}}}
+        '201': {description: An append or an upload has created the file, content: {application/json: {schema: {$ref: '#/components/schemas/Entry'}}}}
     delete:
       summary: 'Delete a file, an empty directory, or with recursive=true everything in a directory'
-      parameters: [{name: recursive, in: query, schema: {type: boolean}}, {name: ignoreMissing, in: query, schema: {type: boolean}}, {$ref: '#/components/parameters/session'}]
+      parameters: [{name: recursive, in: query, description: 'once is true, and demands X-Moorage-Session', schema: {enum: ['true', 'false', once]}}, {name: ignoreMissing, in: query, schema: {type: boolean}}, {$ref: '#/components/parameters/session'}]
       responses:
         '204': {description: Deleted}
         '200': {description: Number of deleted entries, content: {application/json: {schema: {$ref: '#/components/schemas/FileListingDeleted'}}}}
@@ -371,13 +376,15 @@ paths:
     post: {summary: Renew a lease, responses: {'200': {description: Its time to live starts again, content: {application/json: {schema: {$ref: '#/components/schemas/Lease'}}}}, default: {$ref: '#/components/responses/Problem'}}}
     delete:
       summary: Revoke a lease and delete its keys
+      parameters: [{$ref: '#/components/parameters/session'}]
       responses: {'200': {description: 'existed, deleted', content: {application/json: {schema: {$ref: '#/components/schemas/LeaseRevoked'}}}}, default: {$ref: '#/components/responses/Problem'}}
   '/changes/{volume}':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
       summary: 'Get the changes of files and keys in order, as a page or as a stream of events (Accept: text/event-stream)'
       parameters:
-        - {name: since, in: query, description: 'oldest, now, a version, or the id of a change', schema: {type: string, default: now}}
+        - {name: since, in: query, description: 'oldest, now, a version, or the id of a change; it may end in @EPOCH', schema: {type: string, default: now}}
+        - {name: epoch, in: query, description: 'Of the page that the position is from; another volume of this name answers 410', schema: {type: string}}
         - {name: Last-Event-ID, in: header, description: Instead of since, schema: {type: string}}
         - {name: prefix, in: query, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 500}}
@@ -385,7 +392,7 @@ paths:
         - {name: wait, in: query, description: 'How long to wait if there is no change: 0s to 60s', schema: {type: string, default: 0s}}
       responses:
         '200': {description: 'items, next (the since of the next page), more, horizon', content: {application/json: {schema: {$ref: '#/components/schemas/ChangeEventPage'}}, text/event-stream: {}}}
-        '410': {description: Changes up to the version in horizon were compacted}
+        '410': {description: 'Changes up to the version in horizon were compacted, or the position is of another volume'}
         default: {$ref: '#/components/responses/Problem'}
   '/changes/{volume}/cursors':
     parameters: [{$ref: '#/components/parameters/volume'}]
@@ -474,7 +481,7 @@ paths:
       responses: {'200': {description: The answer, content: {application/json: {schema: {$ref: '#/components/schemas/RaftCommitLeadership'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /submit:
     post:
-      summary: 'Put, get, or compare and swap a key of kv.default-volume, and wait until the command is committed'
+      summary: 'Put, get, delete, or compare and swap a key of kv.default-volume, and wait until the command is committed'
       parameters: [{$ref: '#/components/parameters/idempotencyKey'}, {$ref: '#/components/parameters/session'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Submission'}}}}
       responses:
@@ -658,7 +665,7 @@ components:
       required: [kind, key]
       additionalProperties: false
       properties:
-        kind: {enum: [put, get, cas]}
+        kind: {enum: [put, get, cas, delete]}
         key: {type: string}
         value: {type: string, description: For put and cas}
         compare_value: {type: [string, 'null'], description: 'For cas: the expected value; null: the key must be absent'}
@@ -926,11 +933,11 @@ components:
         lease: {type: string}
         contentType: {type: string}
         encrypted: {type: boolean}
-        valueOmitted: {type: boolean, description: 'The entry is a large file, or this is the response to a retried request'}
+        valueOmitted: {type: boolean, description: 'The entry is a large file, or the answer has 4 MiB already'}
         value: {type: string, description: The value if it is UTF-8 text}
         valueBase64: {type: string, description: The value if it is not UTF-8 text}
     Written: {x-record: KeyEntry.Written, type: object, properties: {key: {type: string}, version: {type: string}, existed: {type: boolean}, previous: {$ref: '#/components/schemas/KeyValue'}}}
-    Lease: {x-record: LeaseInfo, type: object, properties: {lease: {type: string}, ttlMs: {type: integer}, remainingMs: {type: integer}, keyCount: {type: integer}, keys: {type: array, items: {type: string}}}}
+    Lease: {x-record: LeaseInfo, type: object, properties: {lease: {type: string}, ttlMs: {type: integer}, remainingMs: {type: integer}, keyCount: {type: integer}, keys: {type: array, items: {type: string}}, epoch: {type: string}}}
     Operation:
       x-record: KeyOperation
       type: object
@@ -1227,7 +1234,9 @@ components:
       properties: {name: {type: string}, items: {type: array, items: {$ref: '#/components/schemas/Snapshot'}}, failed: {type: array, items: {type: object, properties: {volume: {type: string}, detail: {type: string}}}}}
     StateDifference: {x-record: StateDifference, type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Difference'}}, truncated: {type: boolean}, next: {type: string}}}
     StateRestoreResult: {x-record: StateRestore.Result, type: object, properties: {added: {type: integer}, changed: {type: integer}, removed: {type: integer}, undoSnapshot: {type: [string, 'null']}}}
-    FileBatch: {x-record: FileBatch, type: object, additionalProperties: false, properties: {files: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/BatchFile'}}}}
+    FileBatch: {x-record: FileBatch, type: object, additionalProperties: false, properties: {files: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/BatchFile'}}, once: {type: boolean, description: Demands X-Moorage-Session}}}
+    FileParts: {x-record: FileParts, type: object, additionalProperties: false, properties: {versions: {type: array, minItems: 1, maxItems: 10000, items: {type: string}}}}
+    FilePartsStep: {x-record: FileParts.Step, type: object, properties: {upload: {type: string}, version: {type: string}}}
     FileBatchResults:
       x-record: FileBatch.Results
       type: object
@@ -1274,7 +1283,7 @@ components:
     KeyEntryIncremented: {x-record: KeyEntry.Incremented, type: object, properties: {key: {type: string}, number: {type: integer}, version: {type: string}}}
     LeaseRequest: {x-record: LeaseInfo.Request, type: object, required: [ttlMs], additionalProperties: false, properties: {ttlMs: {type: integer, minimum: 1000, maximum: 86400000}}}
     LeaseRevoked: {x-record: LeaseInfo.Revoked, type: object, properties: {existed: {type: boolean}, deleted: {type: integer}}}
-    ChangeEventPage: {x-record: ChangeEvent.Page, type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Change'}}, next: {type: string}, more: {type: boolean}, horizon: {type: string}}}
+    ChangeEventPage: {x-record: ChangeEvent.Page, type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Change'}}, next: {type: string}, more: {type: boolean}, horizon: {type: string}, epoch: {type: string}}}
     CursorRequest: {x-record: CursorInfo.Request, type: object, additionalProperties: false, properties: {since: {type: string, default: now}, prefix: {type: string}}}
     CursorMove:
       x-record: CursorInfo.Move

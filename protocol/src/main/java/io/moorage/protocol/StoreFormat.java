@@ -83,6 +83,12 @@ public final class StoreFormat {
     /** The session of a mount outlasts its lease until another writer needs its directory or its locks. */
     public static final int DORMANT_SESSIONS = 15;
 
+    /** The id of a lease of keys does not recur in another store. */
+    public static final int UNIQUE_LEASES = 15;
+
+    /** A group keeps only the latest sessions with many results. */
+    public static final int LARGE_SESSIONS = 15;
+
     /** The newest format that this build supports. */
     public static final int NEWEST = 15;
 
