@@ -45,6 +45,7 @@ import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.api.volumes.VolumeSettings;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.client.kv.Kv;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.PeerRole;
@@ -59,6 +60,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -247,6 +249,11 @@ public final class ApiServer implements AutoCloseable {
     private synchronized String scrape() {
         limiter.busiest().updateMetrics();
         return registry.scrape();
+    }
+
+    /** See {@link S3Server#setClusterKeys}. */
+    void setClusterKeys(Supplier<ClusterKeys> source) {
+        s3.setClusterKeys(source);
     }
 
     /** Adds metrics to those of this server. */

@@ -50,6 +50,7 @@ public final class ClusterApiServer implements AutoCloseable {
                 users,
                 plane.tokenVerifier());
         client.extentCache().ifPresent(server::export);
+        server.setClusterKeys(client::clusterKeys);
         server.export(client.callCounts());
     }
 

@@ -129,6 +129,11 @@ public final class MoorageClient implements AutoCloseable {
         channels.setClusterKeys(source);
     }
 
+    /** Returns the present keys for SSE-S3. */
+    public ClusterKeys clusterKeys() {
+        return channels.clusterKeys();
+    }
+
     /**
      * Lets readers of entries use a cache. Only API servers have one: jobs and audits must see what the places store.
      *

@@ -13,6 +13,7 @@ import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyServerBuilder;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.moorage.admin.jobs.MoverClient;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.mover.assignment.StoreLocations;
 import io.moorage.mover.jobs.ByteBudget;
 import io.moorage.mover.jobs.JobRunner;
@@ -32,6 +33,7 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -54,13 +56,14 @@ public final class Mover implements AutoCloseable {
     private Mover(
             ServerBuilder<?> builder,
             @Nullable TlsIdentity identity,
+            @Nullable Supplier<ClusterKeys> keys,
             boolean allowsDirectories,
             MeterRegistry registry,
             InstantSource clock)
             throws IOException {
         ByteBudget budget = new ByteBudget(System::nanoTime);
         runner = new JobRunner(budget, steps, System::nanoTime, clock, registry);
-        calls = new MoverCalls(identity, new StoreLocations(allowsDirectories), runner, budget, registry, clock);
+        calls = new MoverCalls(identity, keys, new StoreLocations(allowsDirectories), runner, budget, registry, clock);
         server = builder.addService(calls)
                 .executor(callThreads)
                 .maxInboundMessageSize(MoverClient.MAX_MESSAGE_BYTES)
@@ -102,12 +105,18 @@ public final class Mover implements AutoCloseable {
         if (identity != null) {
             builder.sslContext(serverContext(identity)).intercept(new OperatorOnly());
         }
-        return new Mover(builder, identity, allowsDirectories, registry, clock);
+        return new Mover(builder, identity, null, allowsDirectories, registry, clock);
     }
 
     /** Starts a mover at {@link InProcess#MOVER}. Its repositories and cold stores may be directories of this machine. */
     public static Mover startInProcess(MeterRegistry registry) throws IOException {
-        return new Mover(InProcess.server(InProcess.MOVER), null, true, registry, InstantSource.system());
+        return startInProcess(registry, null);
+    }
+
+    /** @param keys for SSE-S3, which the other parts of the process use too; null: those that the operator sends */
+    public static Mover startInProcess(MeterRegistry registry, @Nullable Supplier<ClusterKeys> keys)
+            throws IOException {
+        return new Mover(InProcess.server(InProcess.MOVER), null, keys, true, registry, InstantSource.system());
     }
 
     private static SslContext serverContext(TlsIdentity identity) throws SSLException {

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.assignment.StoreLocations;
 import io.moorage.mover.jobs.ByteBudget;
@@ -48,6 +49,7 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
             @Nullable TlsIdentity identity, AssignedCluster cluster, WantedJobs wanted, ColdWork cold) {}
 
     private final @Nullable TlsIdentity identity;
+    private final @Nullable Supplier<ClusterKeys> keys;
     private final StoreLocations stores;
     private final JobRunner runner;
     private final ByteBudget budget;
@@ -62,14 +64,17 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
     /** Whether an assignment has described the cluster's upkeep. One that only precedes a wanted job does not. */
     private volatile boolean hasUpkeep;
 
+    /** @param keys for SSE-S3; null: those of the assignments */
     MoverCalls(
             @Nullable TlsIdentity identity,
+            @Nullable Supplier<ClusterKeys> keys,
             StoreLocations stores,
             JobRunner runner,
             ByteBudget budget,
             MeterRegistry registry,
             InstantSource clock) {
         this.identity = identity;
+        this.keys = keys;
         this.stores = stores;
         this.runner = runner;
         this.budget = budget;
@@ -153,6 +158,9 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
     private Connection connect(ClusterAccess access) {
         TlsIdentity forNodes = identity == null ? null : identity.overriddenBy(() -> formerRoleCertificate);
         AssignedCluster cluster = AssignedCluster.connect(List.copyOf(access.getNodesList()), forNodes, stores, clock);
+        if (keys != null) {
+            cluster.useKeys(keys);
+        }
         return new Connection(forNodes, cluster, new WantedJobs(cluster, runner), new ColdWork(cluster, runner));
     }
 

@@ -95,6 +95,14 @@ class ServeIT {
             assertThat(s3.getBucketVersioning(it -> it.bucket("backups")).statusAsString())
                     .isEqualTo("Enabled");
         }
+        // The mover needs the key for SSE-S3, which is only seconds old.
+        server.moorage(
+                0,
+                "backup",
+                "create",
+                "uploads",
+                "--to",
+                directory.resolve("repository").toUri().toString());
         assertThat(List.of(anonymous("/assets/a"), anonymous("/assets"), anonymous("/uploads/a")))
                 .containsExactly(200, 403, 403);
         assertThat(new ServeProcess(directory.resolve("data/..")).launch().waitFor())

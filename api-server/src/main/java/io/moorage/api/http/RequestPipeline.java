@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.io.EofException;
 import org.slf4j.Logger;
@@ -51,6 +52,15 @@ public final class RequestPipeline {
     private static final Logger ACCESS = LoggerFactory.getLogger("access");
     private static final String HANDLED = "answered";
     private static final int MAX_BUFFERED_KIB = 64 * 1024;
+
+    /**
+     * Response headers that an error keeps. All others describe what the handler could not send after all, and clients would apply them
+     * to the error document: boto3, for one, checks it against the object's checksum.
+     */
+    private static final Pattern HEADERS_OF_EXCHANGE = Pattern.compile(
+            "date|connection|vary|set-cookie|x-request-id|x-amz-request-id|x-amz-id-2|x-amzn-requestid|x-amz-bucket-region"
+                    + "|access-control-.*|cross-origin-.*|content-security-policy|x-content-type-options|referrer-policy",
+            Pattern.CASE_INSENSITIVE);
 
     /** How a request counts in the traffic that the console shows. */
     public enum Traffic {
@@ -267,10 +277,10 @@ public final class RequestPipeline {
             return;
         }
         context.res().resetBuffer();
-        // Set by the handler for the content that it could not send after all.
-        for (String header :
-                List.of("Content-Length", "Content-Range", "Content-Encoding", "Cache-Control", "Expires")) {
-            context.res().setHeader(header, null);
+        for (String header : List.copyOf(context.res().getHeaderNames())) {
+            if (!HEADERS_OF_EXCHANGE.matcher(header).matches()) {
+                context.res().setHeader(header, null);
+            }
         }
         error.write(context, exchange.requestId());
     }

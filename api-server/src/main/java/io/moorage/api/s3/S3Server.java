@@ -28,8 +28,10 @@ import io.moorage.api.s3.website.Websites;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.users.Users;
 import io.moorage.api.volumes.VolumeSettings;
+import io.moorage.client.form.ClusterKeys;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 
 /** The S3 API on a port of its own, and below /s3 and /aws-s3 of the API server. */
@@ -42,6 +44,8 @@ public final class S3Server implements AutoCloseable {
     private final ObjectDeletes deletes;
     /** Null if S3 has no port of its own. */
     private final Javalin server;
+
+    private volatile Supplier<ClusterKeys> clusterKeys;
 
     /** @param tls null: plain HTTP */
     public S3Server(
@@ -60,8 +64,8 @@ public final class S3Server implements AutoCloseable {
             AuditLog audit,
             RateLimiter limiter) {
         Authorization authorization = new Authorization(registry);
-        // In one process with the operator, the default key may not exist before the server starts.
-        ObjectEncryption encryption = new ObjectEncryption(Suppliers.memoize(config::readEncryptionKeys));
+        clusterKeys = Suppliers.memoize(config::readEncryptionKeys);
+        ObjectEncryption encryption = new ObjectEncryption(() -> clusterKeys.get());
         AccessControlLists acls = new AccessControlLists(users, settings);
         S3Signatures signatures = new S3Signatures(verifier, MOUNTS, config.s3().signatureV2());
         deletes = new ObjectDeletes(authorization);
@@ -92,6 +96,11 @@ public final class S3Server implements AutoCloseable {
                 ? null
                 : Listener.create(
                         config, config.s3().host(), config.s3().port(), tls, javalin -> frontEnd.register(javalin, ""));
+    }
+
+    /** Sets where the keys for SSE-S3 come from, in place of the files that the configuration names. */
+    public void setClusterKeys(Supplier<ClusterKeys> source) {
+        clusterKeys = source;
     }
 
     /** Serves S3 below /s3 and /aws-s3 of another server. */

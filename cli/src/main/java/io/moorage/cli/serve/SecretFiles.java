@@ -64,9 +64,10 @@ final class SecretFiles implements PodRunner {
         return new AccessKey(entry(secret, ImportedKeys.ID), entry(secret, ImportedKeys.SECRET));
     }
 
-    /** @param listener is called when the files with the keys of SSE-S3 may have changed */
-    void onNewKeys(Runnable listener) {
+    /** @param listener is called now, and whenever the files with the keys of SSE-S3 may have changed */
+    synchronized void onNewKeys(Runnable listener) {
         onNewKeys = listener;
+        listener.run();
     }
 
     /** The key in the file of credentials; empty if the operator has not made one. */

@@ -90,6 +90,7 @@ public final class ServedCluster {
     private final CompletableFuture<StorageNode> node = new CompletableFuture<>();
     private final CompletableFuture<MoorageOperator> operator = new CompletableFuture<>();
     private final CompletableFuture<Mover> mover = new CompletableFuture<>();
+    private final CompletableFuture<Void> hasEncryptionKeys = new CompletableFuture<>();
     private final LocalKubernetes kubernetes;
     private final DirectoryParts parts;
     private final DeclaredResources declared;
@@ -179,7 +180,7 @@ public final class ServedCluster {
             AuditLog.configure(config.audit());
             MoorageClient nodes = new MoorageClient(
                     List.of(InProcess.NODE), config.limits().concurrentUploads(), null, PartConfigs.readPieces());
-            nodes.setClusterKeys(() -> encryptionKeys);
+            nodes.setClusterKeys(this::encryptionKeys);
             if (settings.tls()) {
                 awaitOperator();
             }
@@ -191,7 +192,7 @@ public final class ServedCluster {
             server.export(join(node).metrics());
             awaitOperator();
             secrets.join().onNewKeys(() -> encryptionKeys = config.readEncryptionKeys());
-            encryptionKeys = config.readEncryptionKeys();
+            hasEncryptionKeys.complete(null);
             AccessKey key = secrets.join().adminKey().orElseThrow();
             List<String> buckets =
                     settings.buckets().stream().map(BucketSetting::name).toList();
@@ -210,6 +211,12 @@ public final class ServedCluster {
         } catch (ConfigException e) {
             throw Failure.of(ExitCode.USAGE, Reasons.of(e), e);
         }
+    }
+
+    /** The keys for SSE-S3 of all parts. A job that resumes early waits until the start has read them, or has failed. */
+    private ClusterKeys encryptionKeys() {
+        hasEncryptionKeys.join();
+        return encryptionKeys;
     }
 
     private Optional<String> findPending() {
@@ -261,7 +268,7 @@ public final class ServedCluster {
 
     private void startOperator() {
         hasStartedOperator = true;
-        start(mover, () -> Mover.startInProcess(new SimpleMeterRegistry()));
+        start(mover, () -> Mover.startInProcess(new SimpleMeterRegistry(), this::encryptionKeys));
         start(operator, () -> {
             MoorageOperator started = new MoorageOperator(
                     client.get(),

@@ -28,6 +28,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +64,7 @@ public final class AssignedCluster implements AutoCloseable {
     private final InstantSource clock;
     private volatile ClusterAccess access = ClusterAccess.getDefaultInstance();
     private volatile @Nullable Wishes wishes;
+    private boolean hasOwnKeys;
 
     /** @param client is closed with this object */
     public AssignedCluster(MoorageClient client, StoreLocations stores, InstantSource clock) {
@@ -85,13 +87,20 @@ public final class AssignedCluster implements AutoCloseable {
         return cluster;
     }
 
+    /** Takes the keys for SSE-S3 from a source in this process, and no longer from assignments. */
+    public synchronized void useKeys(Supplier<ClusterKeys> source) {
+        hasOwnKeys = true;
+        client.setClusterKeys(source);
+    }
+
     public synchronized void update(MoverAssignment assignment) {
         ClusterAccess next = assignment.getAccess();
         if (!next.getNodesList().equals(client.admin().addresses())) {
             client.admin().setAddresses(List.copyOf(next.getNodesList()));
         }
-        if (!next.getClusterKeysList().equals(access.getClusterKeysList())
-                || !next.getClusterKeysProblem().equals(access.getClusterKeysProblem())) {
+        boolean hasOtherKeys = !next.getClusterKeysList().equals(access.getClusterKeysList())
+                || !next.getClusterKeysProblem().equals(access.getClusterKeysProblem());
+        if (hasOtherKeys && !hasOwnKeys) {
             client.setClusterKeys(Suppliers.memoize(() -> clusterKeys(next)));
         }
         access = next;

@@ -3,6 +3,7 @@ package io.moorage.operator.mover;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.TierTypes;
@@ -47,7 +48,14 @@ public final class MoverAccess {
     public ClusterAccess of(StorageCluster cluster) {
         Sources sources = new Sources(
                 cluster.getMetadata().getUid(), cluster.getSpec().coldStores(), TierTypes.storesOf(cluster));
-        return secrets.get(sources, key -> readSecrets(cluster, key)).toBuilder()
+        ClusterAccess known = secrets.get(sources, key -> readSecrets(cluster, key));
+        if (known.getClusterKeysProblem().isEmpty()
+                && known.getClusterKeysList().stream()
+                        .noneMatch(line -> line.strip().startsWith(ClusterKeys.DEFAULT_NAME))) {
+            // A new cluster gets its default key in a moment, and its first backup must not miss that.
+            secrets.invalidate(sources);
+        }
+        return known.toBuilder()
                 .addAllNodes(clients.get(cluster, kubernetes).admin().addresses())
                 .setBytesPerSecond(
                         PromisedSpace.bytes(cluster.getSpec().rebalancing().bytesPerSecond()))

@@ -13,6 +13,7 @@ import io.moorage.it.S3Fixture;
 import io.moorage.it.s3.SignedHttp.Answer;
 import io.moorage.protocol.PercentCoding;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.http.HttpClient;
@@ -26,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
@@ -363,6 +365,41 @@ class S3OptionsTest {
                 .containsExactly("200 index.html", "200 docs/index.html", "302 /docs/", "301 /docs/", "403 error.html");
         assertThat(SignedHttp.unsigned("PUT", "/index.html", "x", host).status())
                 .isEqualTo(405);
+    }
+
+    @Test
+    void errorsHaveNoHeaderOfTheObject() throws IOException {
+        s3.putObject(
+                b -> b.bucket(BUCKET)
+                        .key("described")
+                        .contentType("image/svg+xml")
+                        .contentDisposition("attachment")
+                        .contentLanguage("de")
+                        .metadata(Map.of("owner", "alice")),
+                RequestBody.fromString("content"));
+
+        // Both requests fail after the object's headers are set.
+        for (String method : List.of("GET", "HEAD")) {
+            SignedHttp.Answer ofS3 =
+                    http.send(method, "/options/described?response-expires=%01", new byte[0], Map.of());
+            assertThat(ofS3.status()).isEqualTo(400);
+            assertThat(ofS3.head().toLowerCase(Locale.ROOT))
+                    .contains("x-amz-request-id", "date:")
+                    .doesNotContain(
+                            "svg", "disposition", "language", "-meta-", "etag", "modified", "version", "ranges");
+        }
+        HttpURLConnection ofRest = (HttpURLConnection) S3Fixture.api()
+                .resolve("/storage/volumes/options/files/described")
+                .toURL()
+                .openConnection();
+        String key = S3Fixture.alice().id() + ":" + S3Fixture.alice().secret();
+        ofRest.setRequestProperty(
+                "Authorization", "Basic " + Base64.getEncoder().encodeToString(key.getBytes(StandardCharsets.UTF_8)));
+        ofRest.setRequestProperty("Range", "bytes=100-");
+        assertThat(ofRest.getResponseCode()).isEqualTo(416);
+        assertThat(ofRest.getHeaderFields())
+                .containsKeys("Content-Range", "X-Request-Id", "Content-Security-Policy")
+                .doesNotContainKeys("ETag", "Last-Modified", "Content-Disposition", "X-Moorage-Meta-owner");
     }
 
     @Test

@@ -89,8 +89,7 @@ public final class S3Exception extends HttpError {
 
     @Override
     public void write(Context context, String requestId) {
-        // Set by the handler for the object that it could not send after all.
-        context.res().setHeader("ETag", null);
+
         writeHead(context);
         boolean hasBody = status() != 304 && !context.req().getMethod().equals("HEAD");
         if (hasBody) {
