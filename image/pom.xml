@@ -88,7 +88,8 @@
         <version>3.5.2</version>
         <configuration>
           <container>
-            <!-- The container's arguments choose the program: a main class and its configuration file, or a command such as serve. -->
+            <!-- The container's arguments choose the program: a main class and its configuration file, or a command such as serve.
+                 ImageCommand says what runs without any. -->
             <entrypoint>
               <arg>java</arg>
               <arg>${image.sharing}</arg>
@@ -109,9 +110,15 @@
               <!-- Java decodes file names by the locale. -->
               <LC_ALL>C.UTF-8</LC_ALL>
             </environment>
-            <args>
-              <arg>io.moorage.operator.OperatorMain</arg>
-            </args>
+            <!-- Jib cannot declare a health check: github.com/GoogleContainerTools/jib/issues/676. -->
+            <ports>
+              <port>8000</port>
+              <port>9000</port>
+              <port>9001</port>
+            </ports>
+            <volumes>
+              <volume>/data</volume>
+            </volumes>
             <!-- Has no effect with an entrypoint, but Jib searches for a main class if it is missing. -->
             <mainClass>io.moorage.operator.OperatorMain</mainClass>
             <user>10001:10001</user>
@@ -162,6 +169,14 @@
                   <permission>
                     <file>/data</file>
                     <mode>777</mode>
+                  </permission>
+                  <permission>
+                    <file>/bitnami/minio/data</file>
+                    <mode>777</mode>
+                  </permission>
+                  <permission>
+                    <file>/usr/local/bin/mc</file>
+                    <mode>755</mode>
                   </permission>
                   <permission>
                     <file>/usr/local/bin/moorage</file>

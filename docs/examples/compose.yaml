@@ -16,8 +16,7 @@ services:
     mem_limit: 768m
     healthcheck:
       test: [CMD, java, -cp, "@/app/class-path", io.moorage.cli.ImageCommand, ready]
-      interval: 30s
-      start_period: 30s
-      start_interval: 2s
+      interval: 10s
+      start_period: 60s
 volumes:
   moorage:

@@ -244,7 +244,7 @@ paths:
     get:
       summary: Show the StorageCluster
       responses:
-        '200': {description: 'name, namespace, conditions, capacityBytes, usedBytes, hasConsole and managesUsers', content: {application/json: {schema: {$ref: '#/components/schemas/ClusterState'}}}}
+        '200': {description: 'name, namespace, conditions, capacityBytes, usedBytes, hasConsole, managesUsers, oneProcess and s3Endpoint', content: {application/json: {schema: {$ref: '#/components/schemas/ClusterState'}}}}
         default: {$ref: '#/components/responses/Problem'}
   /storage/traffic:
     get:
@@ -1246,6 +1246,8 @@ components:
         usedBytes: {type: integer}
         hasConsole: {type: boolean}
         managesUsers: {type: boolean}
+        oneProcess: {type: boolean}
+        s3Endpoint: {type: [string, 'null']}
     TrafficReport:
       x-record: TrafficReport
       type: object

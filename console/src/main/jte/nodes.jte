@@ -5,11 +5,11 @@
 @import io.moorage.console.web.Words
 @param Visit visit
 @param NodesPage page
-!{boolean operates = visit.offers("POST /storage/nodes");}
+!{boolean operates = visit.offers("POST /storage/nodes") && !page.isOneProcess();}
 @template.layouts.page(visit = visit, title = "Nodes", section = "Nodes", content = @`
   <div id="live" data-live="nodes">
     <div class="head">
-      <div><h1>Nodes</h1><p class="muted">${Words.count(page.groups().size(), "group")} on ${Words.count(page.nodes().size(), "storage node")}. A group keeps working while most of its replicas do.</p></div>
+      <div><h1>Nodes</h1><p class="muted">${Words.count(page.groups().size(), "group")} on ${Words.count(page.nodes().size(), "storage node")}. ${page.isOneProcess() ? "This server is one process, and keeps one copy. More nodes need a cluster." : "A group keeps working while most of its replicas do."}</p></div>
       @if(operates)<div class="actions"><button type="button" id="add-node" class="primary" data-open="add">@template.parts.icon("plus")Add node</button></div>@endif
     </div>
     <div class="card scroll" id="matrix" tabindex="0" role="region" aria-label="Replicas of the groups on the nodes">
@@ -48,6 +48,7 @@
                       <small>
                         @if(replica.state().equals("unreachable"))no answer
                         @elseif(replica.missingExtents() != null && replica.missingExtents() > 0)lacks ${Words.count(replica.missingExtents(), "extent")}
+                        @elseif(page.isOneProcess())only copy
                         @else${io.moorage.console.cluster.NodesPage.lag(group, replica) == 0 ? "up to date" : Words.number(io.moorage.console.cluster.NodesPage.lag(group, replica)) + " behind"}@endif
                       </small>
                     </span>

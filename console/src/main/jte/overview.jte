@@ -16,10 +16,17 @@
         <div>
           <h1>${findings.isEmpty() ? "All is well" : tone.equals("bad") ? "Some requests fail" : "Working, but needs attention"}</h1>
           <p class="muted">
-            Cluster ${cluster.name()}@if(findings.isEmpty()) serves reads and writes, and every replica is up to date.@else in namespace ${cluster.namespace()}.@endif
+            @if(cluster.oneProcess())
+              This server keeps one copy of the data. Only a backup survives the loss of its disk.
+            @else
+              Cluster ${cluster.name()}@if(findings.isEmpty()) serves reads and writes, and every replica is up to date.@else in namespace ${cluster.namespace()}.@endif
+            @endif
             @if(!page.health().healing().isEmpty())${Words.sentence(page.health().healing())}@endif
             @if(!page.health().rebalancing().isEmpty())${Words.sentence(page.health().rebalancing())}@endif
           </p>
+          @if(cluster.oneProcess() && cluster.s3Endpoint() != null)
+            <p class="muted">S3 is at <code>${cluster.s3Endpoint()}</code> on the server's own machine or container.</p>
+          @endif
         </div>
       </div>
       @for(Finding finding : findings)
@@ -37,7 +44,12 @@
         <dt>Until full</dt>
         <dd>${forecast.untilFull()}<small>${forecast.basis()}</small></dd>
       </div>
-      <div><dt>Storage nodes</dt><dd>${page.readyNodes()} of ${page.health().nodes().size()}<small>are ready</small></dd></div>
+      !{var backup = page.lastBackup();}
+      @if(backup == null)
+        <div><dt>Storage nodes</dt><dd>${page.readyNodes()} of ${page.health().nodes().size()}<small>are ready</small></dd></div>
+      @else
+        <div><dt>Last backup</dt><dd>@if(backup.completedAt() == null)${backup.headline()}@else @template.parts.ago(backup.completedAt())@endif<small>${backup.detail()}</small></dd></div>
+      @endif
     </dl>
 
     <div id="minutes" data-minutes="${page.minutesJson()}" hidden></div>

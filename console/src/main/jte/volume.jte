@@ -28,7 +28,7 @@
           @if(!protection.backupsProblem().isEmpty())
             <p class="muted">${Words.sentence(protection.backupsProblem())}</p>
           @elseif(protection.backups().isEmpty() && protection.schedules().isEmpty())
-            <p class="muted">No Backup or ScheduledBackup names this volume. Replicas survive a lost disk, but only a backup survives a lost cluster.</p>
+            <p class="muted">No Backup or ScheduledBackup names this volume. ${volume.status().replicas().size() == 1 ? "It has one copy, so only a backup survives a lost disk." : "Replicas survive a lost disk, but only a backup survives a lost cluster."}</p>
             <pre>moorage backup create ${volume.name()} --to s3://BUCKET/PREFIX</pre>
           @else
             <dl class="facts">

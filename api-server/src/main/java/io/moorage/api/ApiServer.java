@@ -179,7 +179,10 @@ public final class ApiServer implements AutoCloseable {
                 config);
         Authenticator authenticator = new Authenticator(users, signatures, tokens, failures);
         console = new ConsoleMount(new ConsoleHost(authenticator, sessions, tokens, policies, volumes), resources);
-        RestFrontEnd rest = new RestFrontEnd(authenticator, policies);
+        RestFrontEnd rest = new RestFrontEnd(
+                authenticator,
+                policies,
+                () -> resources.cluster().filter(ClusterState::hasConsole).isPresent());
         RequestPipeline pipeline = new RequestPipeline(rest, config, registry, accessLog, audit, limiter);
         int administrationPort = config.administration().port();
         server = rest(

@@ -78,6 +78,7 @@ final class ServerApi {
         json.put("s3.port", config.s3().port());
         json.put("s3.region", config.s3().region());
         json.put("s3.domains", config.s3().domains());
+        json.put("s3.cors-origins", config.s3().corsOrigins());
         json.put("s3.day-seconds", config.s3().daySeconds());
         json.put("s3.encryption-keys-file", config.s3().encryptionKeysFile());
         json.put("s3.signature-v2", config.s3().signatureV2());

@@ -1,29 +1,53 @@
 package io.moorage.cli;
 
+import io.moorage.cli.serve.ImageDirectory;
+import io.moorage.cli.serve.MinioCommandLine;
 import io.moorage.cli.serve.ServedCluster;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * The entry point of the container image. Its arguments are a main class of Moorage and the arguments of that, as pods have them; or those
- * of the {@code moorage} command, such as {@code serve /data}.
+ * of the {@code moorage} command, such as {@code serve /data}. Without any, a pod runs the operator, and another container serves.
  */
 @NullMarked
 public final class ImageCommand {
+    private static final String OPERATOR = "io.moorage.operator.OperatorMain";
+
     private ImageCommand() {}
 
-    public static void main(String[] arguments) throws Throwable {
-        if (arguments.length > 0 && arguments[0].startsWith("io.moorage.")) {
+    public static void main(String[] given) throws Throwable {
+        String[] arguments = complete(List.of(given), System.getenv()).toArray(String[]::new);
+        if (arguments[0].startsWith("io.moorage.")) {
             MethodHandles.publicLookup()
                     .findStatic(Class.forName(arguments[0]), "main", MethodType.methodType(void.class, String[].class))
                     .invokeExact(Arrays.copyOfRange(arguments, 1, arguments.length));
             return;
         }
         System.setProperty(ServedCluster.IN_IMAGE, "true");
-        System.setProperty(Session.DEFAULT_DATA, "/data");
+        System.setProperty(Session.DEFAULT_DATA, ImageDirectory.find().toString());
         System.getProperties().putIfAbsent("logback.configurationFile", "moorage-cli-logback.xml");
         MoorageCommand.main(arguments);
+    }
+
+    /** Returns the arguments to run, at least one. */
+    static List<String> complete(List<String> given, Map<String, String> environment) {
+        if (given.size() > 1 && given.get(0).equals("minio")) {
+            // MinIO's image accepts the name of its program before the command.
+            return given.subList(1, given.size());
+        }
+        if (!given.isEmpty()) {
+            return given;
+        }
+        // The kubelet sets this variable in every container, also without service links.
+        if (environment.containsKey("KUBERNETES_SERVICE_HOST")) {
+            return List.of(OPERATOR);
+        }
+        // Bitnami's image of MinIO needs no command.
+        return List.of(MinioCommandLine.isMeantBy(environment) ? "server" : "serve");
     }
 }

@@ -21,6 +21,7 @@ import io.moorage.cli.commands.ReadyCommand;
 import io.moorage.cli.commands.RecoverCommand;
 import io.moorage.cli.commands.RestoreCommand;
 import io.moorage.cli.commands.ServeCommand;
+import io.moorage.cli.commands.ServerCommand;
 import io.moorage.cli.commands.SnapshotCommands;
 import io.moorage.cli.commands.StatusCommand;
 import io.moorage.cli.commands.UpCommand;
@@ -76,6 +77,7 @@ public final class MoorageCommand extends CliCommand {
     private static final List<Class<?>> COMMANDS = List.of(
             UpCommand.class,
             ServeCommand.class,
+            ServerCommand.class,
             ReadyCommand.class,
             ConfigCommand.class,
             DownCommand.class,

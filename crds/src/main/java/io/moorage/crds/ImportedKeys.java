@@ -1,5 +1,6 @@
 package io.moorage.crds;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
@@ -19,8 +20,10 @@ public final class ImportedKeys {
         if (!id.matches("[A-Za-z0-9._@+-]{3,128}")) {
             return Optional.of(ID + " '" + id + "' must have 3 to 128 letters, digits and characters of ._@+-");
         }
-        if (!secret.matches("[ -~]{8,128}")) {
-            return Optional.of(SECRET + " must have 8 to 128 printable ASCII characters");
+        // U+FFFD stands for bytes that were not UTF-8, with which no client could sign.
+        if (!secret.matches("[^\\p{Cc}\\p{Zl}\\p{Zp}\\uFEFF\\uFFFD]{1,128}")
+                || secret.getBytes(StandardCharsets.UTF_8).length < 8) {
+            return Optional.of(SECRET + " must have 8 to 128 printable characters, in one line of UTF-8");
         }
         return Optional.empty();
     }

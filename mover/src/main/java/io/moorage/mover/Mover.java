@@ -113,7 +113,7 @@ public final class Mover implements AutoCloseable {
         return startInProcess(registry, null);
     }
 
-    /** @param keys for SSE-S3, which the other parts of the process use too; null: those that the operator sends */
+    /** Like the other one, with the keys for SSE-S3 that the other parts of the process use; null: those that the operator sends. */
     public static Mover startInProcess(MeterRegistry registry, @Nullable Supplier<ClusterKeys> keys)
             throws IOException {
         return new Mover(InProcess.server(InProcess.MOVER), null, keys, true, registry, InstantSource.system());

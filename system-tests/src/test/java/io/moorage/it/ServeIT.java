@@ -192,6 +192,10 @@ class ServeIT {
         assertThat(server.moorage(2, "restore", from, "--replicas", "3")).contains("the cluster has 1 storage node");
         server.moorage(0, "volume", "create", "private", "--encrypt");
         server.moorage(0, "put", file.toString(), "private:a");
+        server.moorage(0, "backup", "create", "private", from);
+        assertThat(server.moorage(
+                        0, "restore", from, "--manifests", "main", "--keep-keys", "--rename-user", "admin=app"))
+                .contains("name: \"private-key\"\ndata:\n  masterKey:", "name: \"app\"", "owner: \"app\"");
         server.moorage(0, "rm", "photos:a");
         server.moorage(0, "user", "create", "reader", "--grant", "photos:ReadOnly");
         server.moorage(0, "fsck", "photos");

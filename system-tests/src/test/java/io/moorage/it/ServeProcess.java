@@ -33,6 +33,9 @@ public final class ServeProcess implements AutoCloseable {
     /** Of the next start. */
     final Map<String, String> environment = new HashMap<>(ProcessCluster.environment());
 
+    /** Of the next start: serve or server. */
+    String verb = "serve";
+
     private final Path output;
     private Process process;
 
@@ -51,7 +54,7 @@ public final class ServeProcess implements AutoCloseable {
 
     /** Starts the process, and does not wait. */
     Process launch(String... options) throws IOException {
-        List<String> command = new ArrayList<>(List.of("bash", "../moorage", "serve", data.toString()));
+        List<String> command = new ArrayList<>(List.of("bash", "../moorage", verb, data.toString()));
         command.addAll(List.of(options));
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());

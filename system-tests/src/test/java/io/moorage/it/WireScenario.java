@@ -40,9 +40,12 @@ final class WireScenario {
             "unreadableKeys",
             "diskId",
             "ruleWarnings",
+            "s3.cors-origins",
             "keptVersions",
             "kept",
             "verifiedAt",
+            "oneProcess",
+            "s3Endpoint",
             "clockAheadMs");
 
     /** The body is a null node unless it is JSON. */

@@ -145,6 +145,7 @@ public record ApiConfig(
      * @param signatureV2 whether Signature Version 2 is accepted
      * @param strictBuckets whether CreateBucket turns ACLs off and blocks public access
      * @param blockPublicAccess whether every bucket has the whole public access block
+     * @param corsOrigins origins whose pages may send any request to buckets without CORS rules; each may contain one *
      */
     public record S3(
             String host,
@@ -155,7 +156,32 @@ public record ApiConfig(
             String encryptionKeysFile,
             boolean signatureV2,
             boolean strictBuckets,
-            boolean blockPublicAccess) {
+            boolean blockPublicAccess,
+            List<String> corsOrigins) {
+        /** Settings without origins for CORS. */
+        public S3(
+                String host,
+                int port,
+                String region,
+                List<String> domains,
+                int daySeconds,
+                String encryptionKeysFile,
+                boolean signatureV2,
+                boolean strictBuckets,
+                boolean blockPublicAccess) {
+            this(
+                    host,
+                    port,
+                    region,
+                    domains,
+                    daySeconds,
+                    encryptionKeysFile,
+                    signatureV2,
+                    strictBuckets,
+                    blockPublicAccess,
+                    null);
+        }
+
         /** Settings whose switches have their defaults. */
         public S3(
                 String host, int port, String region, List<String> domains, int daySeconds, String encryptionKeysFile) {
@@ -170,6 +196,7 @@ public record ApiConfig(
             region = region == null ? "us-east-1" : region;
             domains = domains == null ? List.of() : List.copyOf(domains);
             daySeconds = daySeconds == 0 ? 86_400 : daySeconds;
+            corsOrigins = corsOrigins == null ? List.of() : List.copyOf(corsOrigins);
         }
     }
 
@@ -228,6 +255,11 @@ public record ApiConfig(
 
     /** Returns this configuration with REST and S3 on another address. Unlike {@link #load}, it allows plain HTTP for other machines. */
     public ApiConfig listeningOn(String host) {
+        return listeningOn(host, host);
+    }
+
+    /** Like {@link #listeningOn(String)}, with an address of its own for the port of S3. */
+    public ApiConfig listeningOn(String host, String s3Host) {
         return new ApiConfig(
                 new Server(
                         host, server.port(), server.shutdownSeconds(), server.tlsDirectory(), server.trustedProxies()),
@@ -240,7 +272,7 @@ public record ApiConfig(
                 log,
                 audit,
                 new S3(
-                        host,
+                        s3Host,
                         s3.port(),
                         s3.region(),
                         s3.domains(),
@@ -248,7 +280,8 @@ public record ApiConfig(
                         s3.encryptionKeysFile(),
                         s3.signatureV2(),
                         s3.strictBuckets(),
-                        s3.blockPublicAccess()),
+                        s3.blockPublicAccess(),
+                        s3.corsOrigins()),
                 sessions,
                 webhooks,
                 keys,
@@ -374,7 +407,16 @@ public record ApiConfig(
                 settings.path("s3.encryption-keys-file", null),
                 settings.flag("s3.signature-v2", true),
                 settings.flag("s3.strict-buckets", false),
-                settings.flag("s3.block-public-access", false));
+                settings.flag("s3.block-public-access", false),
+                settings.list("s3.cors-origins"));
+        for (String origin : s3.corsOrigins()) {
+            checkPattern(
+                    settings,
+                    "s3.cors-origins:",
+                    origin,
+                    "(?=.*(\\*|://))(?!.*\\*.*\\*)([^/\\s]+://)?[^/\\s]+",
+                    "an origin without a path and with at most one *, such as http://localhost:3000, https://*.example.org or *");
+        }
         checkPattern(
                 settings, "s3.region", s3.region(), "[a-z0-9-]{1,63}", "letters, digits and dashes, such as us-east-1");
         for (String domain : s3.domains()) {

@@ -96,7 +96,7 @@ public final class AuditLog {
         FixedWindowRollingPolicy files = new FixedWindowRollingPolicy();
         files.setContext(context);
         files.setParent(appender);
-        files.setFileNamePattern(file + ".%i");
+        files.setFileNamePattern(file.replace("%", "\\%") + ".%i");
         files.setMinIndex(1);
         files.setMaxIndex(KEPT_FILES);
         files.start();

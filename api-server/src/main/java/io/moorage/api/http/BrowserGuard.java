@@ -1,9 +1,11 @@
 package io.moorage.api.http;
 
+import com.google.common.base.Ascii;
 import io.moorage.api.config.IpRange;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.URI;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
 
@@ -37,10 +39,23 @@ public final class BrowserGuard {
         if (!isLocal || host == null) {
             return true;
         }
-        String name = PORT.matcher(host).replaceFirst("");
+        String name = hostName(host);
         return name.equals("127.0.0.1")
                 || IpRange.isLoopback(name)
                 || domains.stream().anyMatch(domain -> name.equals(domain) || name.endsWith("." + domain));
+    }
+
+    /** Says why {@link #isHostAllowed} is false, and what to set. */
+    static String describeWrongHost(HttpServletRequest request) {
+        String name = Ascii.truncate(hostName(request.getHeader("Host")), 253, "...");
+        return "this server listens to its own machine only, and does not answer to the host '" + name
+                + "'. Call it as localhost or 127.0.0.1. If that name is your reverse proxy's, start the server with --s3-domain "
+                + name + " (MOORAGE_S3_DOMAINS)";
+    }
+
+    private static String hostName(String header) {
+        String name = PORT.matcher(header).replaceFirst("").toLowerCase(Locale.ROOT);
+        return name.endsWith(".") ? name.substring(0, name.length() - 1) : name;
     }
 
     /**

@@ -16,6 +16,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.v1.ErrorCode;
+import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -90,8 +91,7 @@ public final class RequestPipeline {
             BODY_TOO_SLOW,
             /** The body ended before its announced length, or the connection broke. */
             BODY_INCOMPLETE,
-            /** The Host header names another host than this server, which listens to this machine only. */
-            WRONG_HOST,
+
             /** An exception that no handler should throw. Its stack trace is in the log, under the request id. */
             BUG
         }
@@ -103,6 +103,9 @@ public final class RequestPipeline {
         HttpError error(MoorageException failure);
 
         HttpError error(Failure failure);
+
+        /** The response to a request for another host than this server, which listens to this machine only. */
+        HttpError wrongHost(String message);
 
         /** The response to a request above a rate limit. The pipeline adds {@code Retry-After}. */
         HttpError rateLimited(String message);
@@ -128,6 +131,9 @@ public final class RequestPipeline {
     final int minBytesPerSecond;
     final List<IpRange> trustedProxies;
     private final BrowserGuard browsers;
+    private final BrowserGuard browsersOfS3Port;
+    private final int s3Port;
+    private final AtomicBoolean hasLoggedWrongHost = new AtomicBoolean();
     private final AuditLog audit;
 
     /** @param accessLog whether each request is logged; may change at any time */
@@ -147,6 +153,8 @@ public final class RequestPipeline {
         this.minBytesPerSecond = config.limits().minBytesPerSecond();
         this.trustedProxies = config.server().trustedProxies();
         this.browsers = new BrowserGuard(config.server().host(), config.s3().domains());
+        this.browsersOfS3Port = new BrowserGuard(config.s3().host(), config.s3().domains());
+        this.s3Port = config.s3().port();
         metrics.gauge(frontEnd.metricName() + ".free", slots, RequestSlots::free);
     }
 
@@ -179,9 +187,7 @@ public final class RequestPipeline {
             if (!counted && !probe) {
                 throw overloaded();
             }
-            if (!browsers.isHostAllowed(context.req())) {
-                throw frontEnd.error(FrontEnd.Failure.WRONG_HOST);
-            }
+            checkHost(context.req());
             handler.handle(exchange);
             exchange.paceResult();
         } catch (LimitExceededException e) {
@@ -224,6 +230,18 @@ public final class RequestPipeline {
             }
             record(exchange, nanos);
             MDC.remove("request");
+        }
+    }
+
+    /** Logs the first refusal, because answers to HEAD have no message, and many clients show none. */
+    private void checkHost(HttpServletRequest request) {
+        BrowserGuard guard = request.getLocalPort() == s3Port ? browsersOfS3Port : browsers;
+        if (!guard.isHostAllowed(request)) {
+            String message = BrowserGuard.describeWrongHost(request);
+            if (!hasLoggedWrongHost.getAndSet(true)) {
+                LOG.warn("refused a request: {}", message);
+            }
+            throw frontEnd.wrongHost(message);
         }
     }
 

@@ -91,7 +91,9 @@ final class KubernetesResources implements ResourceAccess {
                             && cluster.unreadable()
                                     .filter(why -> why.field().startsWith("spec.api"))
                                     .isEmpty(),
-                    !hasOperatorsRole || Boolean.TRUE.equals(api.manageUsers()));
+                    !hasOperatorsRole || Boolean.TRUE.equals(api.manageUsers()),
+                    kubernetes.isOneProcess(),
+                    status.api() == null ? null : status.api().s3Endpoint());
         });
     }
 

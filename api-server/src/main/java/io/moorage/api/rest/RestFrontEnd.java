@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /** The JSON APIs (REST, keys, feeds): errors are problem documents (RFC 9457), and clients may choose request ids. */
@@ -79,8 +80,15 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
 
     private final Authenticator authenticator;
     private final Policies policies;
+    private final BooleanSupplier hasConsole;
 
     public RestFrontEnd(Authenticator authenticator, Policies policies) {
+        this(authenticator, policies, () -> false);
+    }
+
+    /** Sends browsers from / to the console, while {@code hasConsole} is true. */
+    public RestFrontEnd(Authenticator authenticator, Policies policies, BooleanSupplier hasConsole) {
+        this.hasConsole = hasConsole;
         this.authenticator = authenticator;
         this.policies = policies;
     }
@@ -109,6 +117,11 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
                     "forbidden",
                     "a web page of another origin may not change anything here; use a client instead");
         }
+        if (route.path().equals("/") && isStrangersBrowser(exchange) && hasConsole.getAsBoolean()) {
+            // Relative, because a proxy may serve this port below a path.
+            exchange.context().status(303).header("Location", "console/");
+            return;
+        }
         Principal principal = InternalRequest.senderOf(exchange).orElseGet(() -> authenticator.authenticate(exchange));
         Authorizer authorizer =
                 new Authorizer(principal, () -> PolicyRequest.conditions(exchange, principal), policies);
@@ -119,6 +132,11 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
         }
         route.permission().check(exchange.authorizer());
         route.handler().handle(exchange);
+    }
+
+    private static boolean isStrangersBrowser(HttpExchange exchange) {
+        return exchange.header("Authorization").isEmpty()
+                && exchange.header("Accept").contains("text/html");
     }
 
     private void unmatched(Context context, String code, String detail) {
@@ -158,15 +176,16 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
             case BODY_TOO_SLOW -> new Problem(408, "timeout", "the body came too slowly; nothing was stored");
             case BODY_INCOMPLETE ->
                 new Problem(400, "length-mismatch", "the body ended before it was complete; nothing was stored");
-            case WRONG_HOST ->
-                new Problem(
-                        421,
-                        "misdirected-request",
-                        "this server listens to this machine only; name it as localhost or 127.0.0.1 in the URL");
+
             case BUG ->
                 new Problem(
                         500, "internal", "this is a bug; the server's log has the stack trace under the request id");
         };
+    }
+
+    @Override
+    public HttpError wrongHost(String message) {
+        return new Problem(421, "misdirected-request", message);
     }
 
     @Override

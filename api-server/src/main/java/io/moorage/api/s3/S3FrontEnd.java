@@ -38,7 +38,6 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -62,9 +61,6 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
             HandlerType.POST,
             HandlerType.DELETE,
             HandlerType.OPTIONS);
-
-    private static final Set<String> MINIO_PROBES =
-            Set.of("/minio/health/live", "/minio/health/ready", "/minio/health/cluster");
 
     private final S3Routes routes;
     private final S3Signatures signatures;
@@ -111,19 +107,11 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
     }
 
     private void handle(Context context, String mount) {
-        if (mount.isEmpty() && isProbe(context)) {
-            pipeline.probe(context, "Health", context.path().endsWith("/live") ? health::live : health::ready);
+        if (mount.isEmpty() && MinioRoutes.isProbe(context)) {
+            pipeline.probe(context, "Health", exchange -> MinioRoutes.probe(exchange, health));
         } else {
             pipeline.handle(context, "Unknown", RequestPipeline.Traffic.PROMPT, exchange -> dispatch(exchange, mount));
         }
-    }
-
-    /** Compose files and charts that were written for MinIO call its probes. Signed requests still reach a bucket named minio. */
-    private boolean isProbe(Context context) {
-        return MINIO_PROBES.contains(context.path())
-                && (context.method() == HandlerType.GET || context.method() == HandlerType.HEAD)
-                && context.header("Authorization") == null
-                && context.queryString() == null;
     }
 
     private void dispatch(HttpExchange http, String mount) throws IOException {
@@ -135,6 +123,9 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
         if (website.isPresent()) {
             websites.serve(http, head, website.get());
             return;
+        }
+        if (mount.isEmpty()) {
+            MinioRoutes.refuseAdministration(head, domains);
         }
         S3Target target = S3Target.parse(head.rawPath(), mount, head.host(), domains);
         if (SecurityTokenService.isRequest(head, target)) {
@@ -187,9 +178,14 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
                     case OVERLOADED, BUFFERS_FULL -> S3ErrorCode.SLOW_DOWN;
                     case BODY_TOO_SLOW -> S3ErrorCode.REQUEST_TIMEOUT;
                     case BODY_INCOMPLETE -> S3ErrorCode.INCOMPLETE_BODY;
-                    case WRONG_HOST -> S3ErrorCode.ACCESS_DENIED;
+
                     case BUG -> S3ErrorCode.INTERNAL_ERROR;
                 });
+    }
+
+    @Override
+    public HttpError wrongHost(String message) {
+        return new S3Exception(S3ErrorCode.ACCESS_DENIED, "Access Denied: " + message + ".");
     }
 
     @Override

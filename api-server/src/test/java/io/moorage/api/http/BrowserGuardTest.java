@@ -14,6 +14,7 @@ class BrowserGuardTest {
         "127.0.0.1, 127.0.0.1, true",
         "127.0.0.1, [::1]:8000, true",
         "127.0.0.1, photos.s3.localhost:9000, true",
+        "127.0.0.1, S3.Localhost.:9000, true",
         "127.0.0.1, evil.example:8000, false",
         "127.0.0.1, evil-s3.localhost.example, false",
         "0.0.0.0, files.example, true"

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * The directory that holds all files of a {@link LocalCluster}:
@@ -56,7 +57,17 @@ public final class ClusterDirectory {
             "kubernetes",
             "tmp");
 
+    /** Files that people put into a directory so that version control keeps it, or backups skip it. */
+    private static final Pattern PLACEHOLDER = Pattern.compile(
+            "\\.?(git-?|hg)?keep(me)?|\\.(git|hg|docker|npm)?ignore|\\.(gitattributes|empty|placeholder|nobackup)"
+                    + "|readme(\\.(md|txt|rst))?|cachedir\\.tag",
+            Pattern.CASE_INSENSITIVE);
+
     private ClusterDirectory() {}
+
+    private static boolean isPlaceholder(Path entry) {
+        return PLACEHOLDER.matcher(entry.getFileName().toString()).matches() && Files.isRegularFile(entry);
+    }
 
     /** Whether there is a cluster in a directory, also one that this version cannot use. */
     public static boolean existsIn(Path directory) {
@@ -82,6 +93,7 @@ public final class ClusterDirectory {
             Optional<Path> foreign = entries.filter(entry -> !Set.of(LOCK, BACKUP_KEY, ClusterFile.NAME + ".new")
                             .contains(entry.getFileName().toString()))
                     .filter(entry -> !SystemFiles.isSystemFile(entry))
+                    .filter(entry -> !isPlaceholder(entry))
                     .findFirst();
             if (foreign.isPresent()) {
                 throw Failure.of(

@@ -14,6 +14,7 @@ import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.InProcess;
 import io.moorage.protocol.config.UserText;
+import io.moorage.protocol.tls.KeyFiles;
 import io.moorage.sdk.http.Endpoint;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -162,7 +163,7 @@ public final class LocalCluster {
     private Endpoint endpoint(String url) throws IOException {
         Endpoint api = Endpoint.of(url).withRemedy("`moorage up` creates them");
         if (file.tls() && Files.exists(trusted())) {
-            api = api.trusting(UserText.value(UserText.readBytes(trusted())));
+            api = api.trusting(KeyFiles.certificatesAsPem(UserText.readBytes(trusted())));
         }
         Path credentials = ClusterDirectory.credentials(directory);
         return Files.exists(credentials)
@@ -223,9 +224,13 @@ public final class LocalCluster {
     public void writeCredentials(AccessKey key, String ca) throws IOException {
         PrivateFiles.replace(directory.resolve(ClusterDirectory.CA), ca);
         key.write(ClusterDirectory.credentials(directory));
-        String user = "user = \"" + key.id() + ":"
-                + key.secret().replace("\\", "\\\\").replace("\"", "\\\"") + "\"\n";
-        PrivateFiles.replace(curlConfig(), file.tls() ? user + "cacert = \"" + trusted() + "\"\n" : user);
+        String user = curlOption("user", key.id() + ":" + key.secret());
+        PrivateFiles.replace(
+                curlConfig(), file.tls() ? user + curlOption("cacert", trusted().toString()) : user);
+    }
+
+    private static String curlOption(String name, String value) {
+        return name + " = \"" + value.replace("\\", "\\\\").replace("\"", "\\\"") + "\"\n";
     }
 
     public ManagedProcess supervisor() {

@@ -8,8 +8,10 @@ import io.moorage.cli.commands.RestorePlan.PlannedResource;
 import io.moorage.crds.ImportedKeys;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /** {@code moorage restore --keep-keys}. Backups have no secret keys, so they come from the local cluster, in one Secret for each user. */
@@ -20,10 +22,20 @@ final class KeptKeys {
 
     private KeptKeys() {}
 
-    /** Returns the resources with a Secret before each user that the local cluster still has. */
+    /** Returns the resources with a Secret before each user and each encrypted volume whose key the local cluster still has. */
     static List<PlannedResource> addTo(List<PlannedResource> resources, LocalClusterClient local) throws IOException {
         List<PlannedResource> all = new ArrayList<>();
+        Set<String> wrappingKeys = new HashSet<>();
         for (PlannedResource each : resources) {
+            String wrappingKey =
+                    each.resource().at("/spec/encryption/keySecretRef/name").asText();
+            if (!wrappingKey.isEmpty() && wrappingKeys.add(wrappingKey)) {
+                // Without the label: the volume needs this Secret for as long as it exists.
+                local.find(secret(wrappingKey))
+                        .ifPresent(found -> all.add(new PlannedResource(
+                                secret(wrappingKey).set("data", found.path("data")),
+                                ", with the key of volume " + each.name())));
+            }
             Optional<JsonNode> key = each.kind().equals("StorageUser") ? findKey(each, local) : Optional.empty();
             if (key.isEmpty()) {
                 all.add(each);

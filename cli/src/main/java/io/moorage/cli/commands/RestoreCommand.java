@@ -102,8 +102,16 @@ public final class RestoreCommand extends CliCommand {
 
     @Option(
             names = "--keep-keys",
-            description = "with --manifests: the users keep the access keys that they have in the local cluster now")
+            description =
+                    "with --manifests: users and encrypted volumes keep the keys that they have in the local cluster now")
     private boolean keepKeys;
+
+    @Option(
+            names = "--rename-user",
+            paramLabel = "OLD=NEW",
+            description =
+                    "with --manifests: give a user another name, because the cluster has one of its name; can be repeated")
+    private Map<String, String> userNames = Map.of();
 
     @Option(
             names = "--replicas",
@@ -134,7 +142,11 @@ public final class RestoreCommand extends CliCommand {
         }
         List<String> problems = new ArrayList<>(plan.losses());
         if (manifestsFor != null) {
-            printManifests(keepKeys ? KeptKeys.addTo(resources, new LocalClusterClient(session.cluster())) : resources);
+            List<PlannedResource> printed =
+                    keepKeys ? KeptKeys.addTo(resources, new LocalClusterClient(session.cluster())) : resources;
+            userNames.forEach((former, next) ->
+                    RestorePlan.renameUser(printed, former, next).forEach(session::warn));
+            printManifests(printed);
         } else {
             Destination destination = await(connection);
             LocalClusterClient cluster = destination.cluster;
@@ -180,6 +192,10 @@ public final class RestoreCommand extends CliCommand {
         }
         if (keepKeys && (manifestsFor == null || volume != null || !prefix.isEmpty())) {
             throw Failure.usage("--keep-keys is for moving everything into another cluster; add --manifests CLUSTER,"
+                    + " and omit --volume and --prefix");
+        }
+        if (!userNames.isEmpty() && (manifestsFor == null || volume != null || !prefix.isEmpty())) {
+            throw Failure.usage("--rename-user is for moving everything into another cluster; add --manifests CLUSTER,"
                     + " and omit --volume and --prefix");
         }
         if (replicas != null && inPlace) {

@@ -8,6 +8,7 @@ import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.VolumeRestore;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
+import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
 import io.moorage.crds.Moorage;
 import io.moorage.objectstore.RepositoryException;
@@ -171,6 +172,33 @@ final class RestorePlan {
             }
         }
         return others;
+    }
+
+    /** Renames a user, also as the owner of buckets. Returns a warning for each bucket policy that names it. */
+    static List<String> renameUser(List<PlannedResource> resources, String former, String next) {
+        Map<String, PlannedResource> users = new LinkedHashMap<>();
+        resources.stream()
+                .filter(each -> each.kind().equals("StorageUser"))
+                .forEach(user -> users.put(user.name(), user));
+        if (!users.containsKey(former)
+                || users.containsKey(next)
+                || !next.matches("[a-z0-9]([-.a-z0-9]{0,61}[a-z0-9])?")) {
+            throw Failure.usage("--rename-user is '" + former + "=" + next + "'; name one of the saved users ("
+                    + String.join(", ", users.keySet()) + "), and a new name of a-z, 0-9, '-' and '.'");
+        }
+        ObjectNode user = users.get(former).resource();
+        user.withObject("/metadata").put("name", next);
+        List<String> warnings = new ArrayList<>();
+        for (PlannedResource each : resources) {
+            if (each.resource().at("/spec/s3/owner").asText().equals(former)) {
+                each.resource().withObject("/spec/s3").put("owner", next);
+            }
+            if (each.resource().at("/spec/policy").asText().contains(former + "\"")) {
+                warnings.add("the policy of volume " + each.name() + " seems to name the user " + former
+                        + "; change that to " + next);
+            }
+        }
+        return warnings;
     }
 
     /** Suspends by default: after a trial restore, the copy's backups would become the latest ones of the original volumes. */

@@ -25,6 +25,10 @@ public record AccessKey(String id, String secret) {
     private static final String ID = "aws_access_key_id";
     private static final String SECRET = "aws_secret_access_key";
     private static final String NO_PROFILE = "the lines without a profile";
+    /** AWS tools take a value as it is, without quotes and comments. In a file with this line, so does this class. */
+    private static final String VERBATIM = "# Values are verbatim: quotes, '#' and ';' are part of them.";
+
+    private static final Pattern QUOTED = Pattern.compile("([\"'])(.*?)\\1;?(\\s+[#;].*)?");
     private static final Pattern SETTING = Pattern.compile(
             "(?:export\\s+|set\\s+|\\$env:)?(" + ID + "|" + SECRET + ")\\s*=\\s*(.*)", Pattern.CASE_INSENSITIVE);
     private static final Map<String, String> JSON_FIELDS = Map.of(
@@ -48,16 +52,18 @@ public record AccessKey(String id, String secret) {
      * @throws Failure if the file has no whole key, or several and none of them is the default
      */
     public static AccessKey read(Path file) throws IOException {
-        String text = UserText.decodeLeniently(UserText.readBytes(file)).replace('\u00a0', ' ');
-        Map<String, Map<String, String>> profiles =
-                text.strip().startsWith("{") ? readJson(file, text) : readProfiles(file, text);
+        String text = UserText.decodeLeniently(UserText.readBytes(file));
+        Map<String, Map<String, String>> profiles = text.matches("(?s)[\\h\\s]*\\{.*")
+                ? readJson(file, text.replace('\u00a0', ' '))
+                : readProfiles(file, text);
         if (profiles.size() > 1 && !profiles.containsKey(PROFILE)) {
             throw Failure.usage(file + " has keys in " + String.join(" and ", profiles.keySet())
                     + "; keep one, or name it " + PROFILE);
         }
         Map<String, String> profile = profiles.getOrDefault(
                 PROFILE, profiles.values().stream().findFirst().orElse(Map.of()));
-        if (!profile.containsKey(ID) || !profile.containsKey(SECRET)) {
+        if (profile.getOrDefault(ID, "").isEmpty()
+                || profile.getOrDefault(SECRET, "").isEmpty()) {
             throw Failure.usage(
                     file + " lacks " + ID + " or " + SECRET
                             + "; add them as lines NAME = VALUE, or name another file with MOORAGE_CREDENTIALS or --import-key");
@@ -69,14 +75,17 @@ public record AccessKey(String id, String secret) {
     private static Map<String, Map<String, String>> readProfiles(Path file, String text) {
         Map<String, Map<String, String>> profiles = new LinkedHashMap<>();
         String section = NO_PROFILE;
-        for (String line : text.lines().map(String::strip).toList()) {
+        boolean isVerbatim = text.replace('\u00a0', ' ').contains(VERBATIM);
+        for (String line : (isVerbatim ? text : text.replace('\u00a0', ' '))
+                .lines()
+                .map(String::strip)
+                .toList()) {
             Matcher setting = SETTING.matcher(line);
             if (line.startsWith("[")) {
                 section = line.replaceFirst("^\\[\\s*profile\\s", "[").replaceAll("[#;].*|\\s", "");
             } else if (setting.matches()) {
                 String name = setting.group(1).toLowerCase(Locale.ROOT);
-                // A key has no blanks and no quotes, so these are a comment and the habits of a shell.
-                String value = setting.group(2).replaceFirst("\\s+[#;].*", "").replaceFirst("^([\"'])(.*)\\1;?$", "$2");
+                String value = isVerbatim ? setting.group(2) : plain(setting.group(2));
                 String earlier = profiles.computeIfAbsent(section, key -> new HashMap<>())
                         .put(name, value);
                 if (earlier != null && !earlier.equals(value)) {
@@ -85,6 +94,12 @@ public record AccessKey(String id, String secret) {
             }
         }
         return profiles;
+    }
+
+    /** Returns a value without the comment after it, and without the quotes of a shell. */
+    private static String plain(String value) {
+        Matcher quoted = QUOTED.matcher(value);
+        return quoted.matches() ? quoted.group(2) : value.replaceFirst("\\s+[#;].*", "");
     }
 
     /** Also reads what {@code aws iam create-access-key} prints, and the file that MinIO's console saves. */
@@ -110,7 +125,8 @@ public record AccessKey(String id, String secret) {
     }
 
     public void write(Path file) throws IOException {
-        PrivateFiles.replace(file, PROFILE + "\n" + ID + " = " + id + "\n" + SECRET + " = " + secret + "\n");
+        String note = plain(secret).equals(secret) && secret.indexOf('\u00a0') < 0 ? "" : VERBATIM + "\n";
+        PrivateFiles.replace(file, note + PROFILE + "\n" + ID + " = " + id + "\n" + SECRET + " = " + secret + "\n");
     }
 
     /** Without the secret. */

@@ -4,23 +4,73 @@ import io.moorage.api.s3.bucket.BucketRegistry;
 import io.moorage.cli.Failure;
 import io.moorage.cli.serve.SettingSource.Setting;
 import io.moorage.client.VolumeRef;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** A bucket that {@code moorage serve} creates, written NAME[:public][:versioning][:lock]. Object Lock includes versioning. */
-record BucketSetting(String name, boolean isPublic, boolean hasVersioning, boolean hasLock) {
+/**
+ * A bucket that {@code moorage serve} creates, written NAME[:public][:versioning][:lock]. Object Lock includes versioning.
+ *
+ * @param anonymous what everybody may do without a key: any of public, download and upload, in this order
+ */
+record BucketSetting(String name, List<String> anonymous, boolean hasVersioning, boolean hasLock) {
+    static final String UPLOAD = "upload";
+
+    private static final String DOWNLOAD = "download";
+    private static final String PUBLIC = "public";
     private static final int MAX_BUCKETS = 100;
-    private static final List<String> OPTIONS = List.of("public", "versioning", "lock");
+    private static final List<String> OPTIONS = List.of(PUBLIC, "versioning", "lock");
+
+    /** The policies of {@code mc anonymous set}. Its "public" also lets everybody write. */
+    private static final Map<String, List<String>> MINIO_POLICIES = Map.of(
+            "",
+            List.of(),
+            "none",
+            List.of(),
+            "private",
+            List.of(),
+            DOWNLOAD,
+            List.of(DOWNLOAD),
+            UPLOAD,
+            List.of(UPLOAD),
+            PUBLIC,
+            List.of(DOWNLOAD, UPLOAD));
 
     /** @throws Failure that names the bucket and the remedy */
     static List<BucketSetting> parseAll(Setting setting) {
-        if (setting.items().size() > MAX_BUCKETS) {
-            throw Failure.usage(setting.name() + " has " + setting.items().size() + " buckets; name at most "
-                    + MAX_BUCKETS + ", and create the others with `moorage volume create`");
+        return parse(setting, setting.items(), (item, options) -> {
+            if (!OPTIONS.containsAll(options)) {
+                throw setting.refuse("write '" + item + "' as NAME with any of :public, :versioning and :lock");
+            }
+            return options;
+        });
+    }
+
+    /** Reads MINIO_DEFAULT_BUCKETS of Bitnami's image: NAME[:POLICY], separated by commas, semicolons or blanks. */
+    static List<BucketSetting> parseBitnamis(Setting setting) {
+        List<String> items = new Setting(setting.name(), setting.text().replace(';', ',')).items();
+        return parse(
+                setting,
+                items.stream().distinct().toList(),
+                (item, options) -> Optional.ofNullable(MINIO_POLICIES.get(String.join(":", options)))
+                        .orElseThrow(() -> setting.refuse(
+                                "write '" + item + "' as NAME, or with one of :none, :download, :upload and :public")));
+    }
+
+    /** @param checked returns the options for an item and the words after its name */
+    private static List<BucketSetting> parse(
+            Setting setting, List<String> items, BiFunction<String, List<String>, List<String>> checked) {
+        if (items.size() > MAX_BUCKETS) {
+            throw Failure.usage(setting.name() + " has " + items.size() + " buckets; name at most " + MAX_BUCKETS
+                    + ", and create the others with `moorage volume create`");
         }
         Map<String, BucketSetting> byName = new LinkedHashMap<>();
-        for (String item : setting.items()) {
+        for (String item : items) {
             List<String> parts = List.of(item.split(":", -1));
             String name = parts.get(0);
             if (!BucketRegistry.isValidName(name) || name.equals(VolumeRef.SYSTEM)) {
@@ -28,11 +78,7 @@ record BucketSetting(String name, boolean isPublic, boolean hasVersioning, boole
                         + "' cannot name a bucket: use 3 to 63 of a-z, 0-9, '-' and '.', with a letter or digit at"
                         + " both ends and beside each '.', and neither an IP address nor 'system'");
             }
-            List<String> options = parts.subList(1, parts.size());
-            if (!OPTIONS.containsAll(options)) {
-                throw setting.refuse("write '" + item + "' as NAME with any of :public, :versioning and :lock");
-            }
-            if (byName.put(name, of(name, options)) != null) {
+            if (byName.put(name, of(name, checked.apply(item, parts.subList(1, parts.size())))) != null) {
                 throw setting.refuse("it names '" + name + "' twice; keep one");
             }
         }
@@ -41,17 +87,41 @@ record BucketSetting(String name, boolean isPublic, boolean hasVersioning, boole
 
     static BucketSetting of(String name, List<String> options) {
         boolean hasLock = options.contains("lock");
-        return new BucketSetting(name, options.contains("public"), hasLock || options.contains("versioning"), hasLock);
+        return new BucketSetting(
+                name,
+                Stream.of(PUBLIC, DOWNLOAD, UPLOAD).filter(options::contains).toList(),
+                hasLock || options.contains("versioning"),
+                hasLock);
     }
 
     /** The options, each with a colon before it. */
     String options() {
-        return (isPublic ? ":public" : "") + (hasVersioning ? ":versioning" : "") + (hasLock ? ":lock" : "");
+        return anonymous.stream().map(option -> ":" + option).collect(Collectors.joining())
+                + (hasVersioning ? ":versioning" : "")
+                + (hasLock ? ":lock" : "");
     }
 
-    /** The bucket policy of a public bucket: everybody may read its objects, but not list them. */
-    String publicPolicy() {
-        return "{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"s3:GetObject\","
-                + "\"Resource\":\"arn:aws:s3:::" + name + "/*\"}]}";
+    /** The bucket policy; "" for a private bucket. With public, everybody may read objects, but not list them. */
+    String policy() {
+        List<String> statements = new ArrayList<>();
+        if (anonymous.contains(PUBLIC) || anonymous.contains(DOWNLOAD)) {
+            statements.add(allow("GetObject", "/*"));
+        }
+        if (anonymous.contains(DOWNLOAD)) {
+            Stream.of("GetBucketLocation", "ListBucket").forEach(action -> statements.add(allow(action, "")));
+        }
+        if (anonymous.contains(UPLOAD)) {
+            statements.add(allow("ListBucketMultipartUploads", ""));
+            Stream.of("PutObject", "DeleteObject", "AbortMultipartUpload", "ListMultipartUploadParts")
+                    .forEach(action -> statements.add(allow(action, "/*")));
+        }
+        return statements.isEmpty()
+                ? ""
+                : "{\"Version\":\"2012-10-17\",\"Statement\":[" + String.join(",", statements) + "]}";
+    }
+
+    private String allow(String action, String keys) {
+        return "{\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"s3:" + action + "\",\"Resource\":\"arn:aws:s3:::"
+                + name + keys + "\"}";
     }
 }

@@ -122,14 +122,15 @@ final class DeclaredResources {
         volume.withObject("/metadata/annotations").put(BUCKET_OPTIONS, bucket.options());
         ObjectNode spec = volume.withObject("/spec");
         String policy = live.map(found -> found.at("/spec/policy").asText()).orElse("");
-        if (bucket.isPublic() && !former.isPublic()) {
-            if (!policy.isEmpty() && !policy.equals(bucket.publicPolicy())) {
-                throw Failure.usage(
-                        "the bucket " + bucket.name()
-                                + " has a policy of its own, which :public would replace; leave :public out, or delete that policy");
+        boolean hasOwnPolicy = !policy.isEmpty() && !policy.equals(former.policy()) && !policy.equals(bucket.policy());
+        if (!bucket.policy().isEmpty() && !bucket.policy().equals(former.policy())) {
+            if (hasOwnPolicy) {
+                String option = ":" + bucket.anonymous().get(0);
+                throw Failure.usage("the bucket " + bucket.name() + " has a policy of its own, which " + option
+                        + " would replace; leave " + option + " out, or delete that policy");
             }
-            spec.put("policy", bucket.publicPolicy());
-        } else if (!bucket.isPublic() && former.isPublic() && policy.equals(bucket.publicPolicy())) {
+            spec.put("policy", bucket.policy());
+        } else if (bucket.policy().isEmpty() && !policy.isEmpty() && !hasOwnPolicy) {
             spec.putNull("policy");
         }
         if (bucket.hasVersioning() != former.hasVersioning() || bucket.hasLock()) {

@@ -121,7 +121,10 @@ final class PartConfigs {
         Map<String, String> variables = merge(defaults, ofSpec, dictated);
         // It is in the spec by now, beside the domains of this machine.
         variables.put("MOORAGE_S3_DOMAINS", ofSpec.getOrDefault("s3.domains", ""));
-        return ApiConfig.load(null, variables).listeningOn(settings.address().getHostAddress());
+        return ApiConfig.load(null, variables)
+                .listeningOn(
+                        settings.address().getHostAddress(),
+                        settings.s3Address().getHostAddress());
     }
 
     /** Returns the settings as variables of the environment. */

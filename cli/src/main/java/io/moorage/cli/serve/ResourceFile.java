@@ -25,7 +25,7 @@ final class ResourceFile {
         try (MappingIterator<JsonNode> all = new YAMLMapper()
                 .enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION)
                 .readerFor(JsonNode.class)
-                .readValues(UserText.read(UserText.path(setting.text())))) {
+                .readValues(UserText.read(setting.file()))) {
             while (all.hasNextValue()) {
                 JsonNode document = all.nextValue();
                 if (document instanceof ObjectNode resource

@@ -10,6 +10,7 @@ import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.node.disk.SpareSpace;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.tls.TlsIdentity;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
@@ -77,7 +78,7 @@ final class ServeDirectory {
                         settings.port(),
                         settings.tls(),
                         settings.tlsDirectory()
-                                .map(own -> own.resolve("tls.crt").toString())
+                                .map(own -> TlsIdentity.file(own, "tls.crt").toString())
                                 .orElse(null)));
         for (Path directory : List.of(temporary, settings.directory().resolve("data"))) {
             PrivateFiles.createDirectory(directory);
@@ -117,7 +118,7 @@ final class ServeDirectory {
 
     private static void checkPorts(ServeSettings settings) {
         checkPort(settings.address(), settings.port(), "--port (MOORAGE_PORT)");
-        checkPort(settings.address(), settings.s3Port(), "--s3-port (MOORAGE_S3_PORT)");
+        checkPort(settings.s3Address(), settings.s3Port(), "--s3-port (MOORAGE_S3_PORT)");
         if (settings.kubernetesPort().orElse(0) != 0) {
             checkPort(
                     InetAddress.getLoopbackAddress(),

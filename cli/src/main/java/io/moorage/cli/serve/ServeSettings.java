@@ -12,6 +12,7 @@ import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,11 +20,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.stream.Stream;
 
 /**
  * The checked settings of {@code moorage serve}.
  *
- * @param address that REST and S3 listen on
+ * @param address that REST and the console listen on
+ * @param s3Address that the port of S3 listens on
  * @param kubernetesPort 0 for any free port; empty for none
  * @param key of the user admin; empty to keep the stored one, or to get a random one
  * @param tlsNames further hosts and IP addresses in the certificate of the cluster's CA
@@ -31,11 +34,13 @@ import java.util.OptionalInt;
  * @param s3Domains empty to keep the stored ones
  * @param resources documents to apply
  * @param environment has further settings of the storage node and the API server
+ * @param warnings about variables that have no effect
  */
 record ServeSettings(
         Path directory,
         InetAddress address,
         int port,
+        InetAddress s3Address,
         int s3Port,
         OptionalInt kubernetesPort,
         Optional<AccessKey> key,
@@ -45,50 +50,41 @@ record ServeSettings(
         Optional<Path> tlsDirectory,
         List<String> s3Domains,
         List<ObjectNode> resources,
-        Map<String, String> environment) {
+        Map<String, String> environment,
+        List<String> warnings) {
     private static final int MAX_PORT = 65_535;
     private static final int MAX_TLS_NAMES = 32;
     private static final int MAX_S3_DOMAINS = 14;
 
+    /** Where REST with the console, and S3, listen. */
+    record Listeners(InetSocketAddress rest, InetSocketAddress s3) {
+        List<InetAddress> addresses() {
+            return Stream.of(rest.getAddress(), s3.getAddress()).distinct().toList();
+        }
+    }
+
     /** @throws Failure that names the option or variable, its value, and the remedy */
     static ServeSettings parse(Path directory, Map<String, String> options, Map<String, String> environment) {
-        SettingSource source = new SettingSource(options, environment);
-        // Loopback is of no use in a container.
-        InetAddress address = address(source.find("--address", "MOORAGE_ADDRESS")
-                .orElse(new Setting(
-                        "--address", Boolean.getBoolean(ServedCluster.IN_IMAGE) ? "0.0.0.0" : "127.0.0.1")));
-        Optional<Path> tlsDirectory =
-                source.find("--tls-directory", "MOORAGE_TLS_DIRECTORY").map(ServeSettings::tlsDirectory);
+        boolean isMinios = options.containsKey(MinioCommandLine.MARK);
+        SettingSource source = new SettingSource(options, MinioVariables.withoutImageDefaults(environment, isMinios));
+        Listeners listeners = isMinios ? MinioCommandLine.listeners(source, directory) : listeners(source);
+        Optional<Path> tlsDirectory = source.find("--tls-directory", "MOORAGE_TLS_DIRECTORY")
+                .or(() -> isMinios ? MinioCommandLine.certificates(source) : Optional.empty())
+                .map(ServeSettings::tlsDirectory);
         Optional<Setting> names = source.find("--tls-name", "MOORAGE_TLS_NAMES");
         if (names.isPresent() && tlsDirectory.isPresent()) {
             throw names.get()
                     .refuse("your own certificate in " + tlsDirectory.get()
                             + " has its names already; remove one of the two settings");
         }
-        boolean allowsHttp = source.isOn("--allow-http", "MOORAGE_ALLOW_HTTP");
-        boolean asksForTls = source.isOn("--tls", "MOORAGE_TLS") || names.isPresent() || tlsDirectory.isPresent();
-        if (allowsHttp && asksForTls) {
-            throw Failure.usage(
-                    "--allow-http (MOORAGE_ALLOW_HTTP) asks for plain HTTP, and a setting of TLS for HTTPS; remove one");
-        }
-        boolean tls = asksForTls || (!allowsHttp && !address.isLoopbackAddress());
-        Optional<Setting> tlsSwitch = source.find("--tls", "MOORAGE_TLS");
-        if (tls && tlsSwitch.isPresent() && !source.isOn("--tls", "MOORAGE_TLS")) {
-            throw tlsSwitch
-                    .get()
-                    .refuse("for plain HTTP on " + address.getHostAddress()
-                            + ", set MOORAGE_ALLOW_HTTP=true, and no other setting of TLS");
-        }
+        boolean tls = tls(source, listeners, isMinios, names.isPresent() || tlsDirectory.isPresent());
         List<String> tlsNames =
                 new ArrayList<>(names.map(ServeSettings::tlsNames).orElse(List.of()));
-        if (!address.isAnyLocalAddress()) {
-            tlsNames.add(InetAddresses.toAddrString(address));
-        }
-        int port =
-                source.find("--port", "MOORAGE_PORT").map(ServeSettings::port).orElse(8000);
-        int s3Port = source.find("--s3-port", "MOORAGE_S3_PORT")
-                .map(ServeSettings::port)
-                .orElse(9000);
+        listeners.addresses().stream()
+                .filter(address -> !address.isAnyLocalAddress())
+                .forEach(address -> tlsNames.add(InetAddresses.toAddrString(address)));
+        int port = listeners.rest().getPort();
+        int s3Port = listeners.s3().getPort();
         OptionalInt kubernetesPort = source.find("--kubernetes-port", "MOORAGE_KUBERNETES_PORT")
                 .map(setting -> setting.text().equals("none") ? OptionalInt.empty() : OptionalInt.of(port(setting)))
                 .orElse(OptionalInt.of(0));
@@ -98,27 +94,73 @@ record ServeSettings(
         }
         return new ServeSettings(
                 directory,
-                address,
+                listeners.rest().getAddress(),
                 port,
+                listeners.s3().getAddress(),
                 s3Port,
                 kubernetesPort,
                 key(source),
                 source.find("--bucket", "MOORAGE_BUCKETS")
                         .map(BucketSetting::parseAll)
+                        .or(() -> source.find("", "MINIO_DEFAULT_BUCKETS").map(BucketSetting::parseBitnamis))
                         .orElse(List.of()),
                 tls,
                 List.copyOf(tlsNames),
                 tlsDirectory,
-                source.find("--s3-domain", "MOORAGE_S3_DOMAINS")
+                source.find("--s3-domain", "MOORAGE_S3_DOMAINS", "MINIO_DOMAIN")
                         .map(ServeSettings::s3Domains)
                         .orElse(List.of()),
                 source.find("--resources", "MOORAGE_RESOURCES")
                         .map(ResourceFile::read)
                         .orElse(List.of()),
-                source.environment());
+                MinioVariables.forParts(source, isMinios),
+                // Last, when all others have read their variables.
+                MinioVariables.describeUnread(source));
     }
 
-    private static InetAddress address(Setting setting) {
+    private static Listeners listeners(SettingSource source) {
+        // Loopback is of no use in a container.
+        InetAddress address = address(source.find("--address", "MOORAGE_ADDRESS")
+                .orElse(new Setting(
+                        "--address", Boolean.getBoolean(ServedCluster.IN_IMAGE) ? "0.0.0.0" : "127.0.0.1")));
+        return new Listeners(
+                new InetSocketAddress(
+                        address,
+                        source.find("--port", "MOORAGE_PORT")
+                                .map(ServeSettings::port)
+                                .orElse(8000)),
+                new InetSocketAddress(
+                        address,
+                        source.find("--s3-port", "MOORAGE_S3_PORT")
+                                .map(ServeSettings::port)
+                                .orElse(9000)));
+    }
+
+    private static boolean tls(SettingSource source, Listeners listeners, boolean isMinios, boolean hasTlsSetting) {
+        boolean asksForTls = source.isOn("--tls", "MOORAGE_TLS")
+                || hasTlsSetting
+                || (isMinios && MinioCommandLine.asksForTls(source));
+        boolean asksForHttp = source.isOn("--allow-http", "MOORAGE_ALLOW_HTTP");
+        if (asksForHttp && asksForTls) {
+            throw Failure.usage(
+                    "--allow-http (MOORAGE_ALLOW_HTTP) asks for plain HTTP, and a setting of TLS for HTTPS; remove one");
+        }
+        boolean allowsHttp = asksForHttp
+                || (isMinios
+                        && source.find("--allow-http", "MOORAGE_ALLOW_HTTP").isEmpty());
+        boolean tls =
+                asksForTls || (!allowsHttp && !listeners.addresses().stream().allMatch(InetAddress::isLoopbackAddress));
+        Optional<Setting> tlsSwitch = source.find("--tls", "MOORAGE_TLS");
+        if (tls && tlsSwitch.isPresent() && !source.isOn("--tls", "MOORAGE_TLS")) {
+            throw tlsSwitch
+                    .get()
+                    .refuse("for plain HTTP on " + listeners.s3().getAddress().getHostAddress()
+                            + ", set MOORAGE_ALLOW_HTTP=true, and no other setting of TLS");
+        }
+        return tls;
+    }
+
+    static InetAddress address(Setting setting) {
         String text = setting.text().equals("localhost")
                 ? "127.0.0.1"
                 : setting.text().replaceAll("^\\[|]$", "");
@@ -126,10 +168,10 @@ record ServeSettings(
             return InetAddresses.forString(text);
         }
         throw setting.refuse(
-                "it must be an IP address without a port: 127.0.0.1 for this machine only, or 0.0.0.0 for all others too");
+                "it must be an IP address without a port: 127.0.0.1 for this machine only, or 0.0.0.0 for all others too; the ports are --s3-port and --port");
     }
 
-    private static int port(Setting setting) {
+    static int port(Setting setting) {
         int port = setting.text().matches("\\d{1,5}") ? Integer.parseInt(setting.text()) : 0;
         if (port < 1 || port > MAX_PORT) {
             throw setting.refuse("it must be a port from 1 to " + MAX_PORT);
@@ -138,8 +180,10 @@ record ServeSettings(
     }
 
     private static Optional<AccessKey> key(SettingSource source) {
-        Optional<Setting> id = source.findSecret("--access-key", "MOORAGE_ACCESS_KEY", "MINIO_ROOT_USER");
-        Optional<Setting> secret = source.findSecret("--secret-key", "MOORAGE_SECRET_KEY", "MINIO_ROOT_PASSWORD");
+        Optional<Setting> id =
+                source.findSecret("--access-key", "MOORAGE_ACCESS_KEY", "MINIO_ROOT_USER", "MINIO_ACCESS_KEY");
+        Optional<Setting> secret =
+                source.findSecret("--secret-key", "MOORAGE_SECRET_KEY", "MINIO_ROOT_PASSWORD", "MINIO_SECRET_KEY");
         if (id.isEmpty() && secret.isEmpty()) {
             return Optional.empty();
         }
@@ -164,8 +208,7 @@ record ServeSettings(
             TlsIdentity.open(directory).close();
             return directory;
         } catch (ConfigException e) {
-            throw setting.refuse(
-                    "it must have a certificate in tls.crt and its PKCS#8 key in tls.key: " + Reasons.of(e));
+            throw setting.refuse("it must have a certificate in tls.crt and its key in tls.key: " + Reasons.of(e));
         }
     }
 
@@ -189,16 +232,29 @@ record ServeSettings(
         if (setting.items().size() > MAX_S3_DOMAINS) {
             throw setting.refuse("name at most " + MAX_S3_DOMAINS + " domains");
         }
-        return S3Domains.of(setting.items());
+        try {
+            return S3Domains.of(setting.items());
+        } catch (Failure e) {
+            throw e.withMessage(Reasons.of(e).replaceFirst("^--s3-domain", setting.name()));
+        }
     }
 
     /** The host at which programs of this machine reach the server, as in a URL. */
     String localHost() {
+        return localHost(address);
+    }
+
+    private static String localHost(InetAddress address) {
         return address.isAnyLocalAddress() ? "127.0.0.1" : InetAddresses.toUriString(address);
     }
 
     String url(int onPort) {
-        return (tls ? "https://" : "http://") + localHost() + ":" + onPort;
+        return (tls ? "https://" : "http://") + localHost(onPort == s3Port ? s3Address : address) + ":" + onPort;
+    }
+
+    /** Whether other machines can connect. */
+    boolean isExposed() {
+        return !address.isLoopbackAddress() || !s3Address.isLoopbackAddress();
     }
 
     /** Without the environment, which has the secret key. */

@@ -10,6 +10,9 @@ import java.util.Map;
 
 /** Tells the user of {@code moorage serve} how to reach it. */
 final class ServeSummary {
+    private static final String PLAIN_HTTP =
+            "This is plain HTTP: everyone on the network can read the data and the keys that pass.";
+
     private ServeSummary() {}
 
     /** @param showsSecret true only for a random key at its first start */
@@ -20,6 +23,9 @@ final class ServeSummary {
                 .map(bucket -> bucket.name() + bucket.options())
                 .toList();
         if (session.json()) {
+            if (!settings.tls() && settings.isExposed()) {
+                session.warn(PLAIN_HTTP);
+            }
             session.printJson(Map.of(
                     "api", cluster.apiUrl(),
                     "s3", settings.url(settings.s3Port()),
@@ -30,7 +36,7 @@ final class ServeSummary {
             return;
         }
         session.info("Moorage is ready"
-                + (settings.address().isAnyLocalAddress() ? ", on all addresses of this machine." : "."));
+                + (settings.s3Address().isAnyLocalAddress() ? ", on all addresses of this machine." : "."));
         session.info("  S3:          " + settings.url(settings.s3Port()));
         session.info("  REST:        " + cluster.apiUrl());
         session.info("  Console:     " + cluster.apiUrl() + "/console/");
@@ -42,11 +48,20 @@ final class ServeSummary {
         if (!buckets.isEmpty()) {
             session.info("  Buckets:     " + String.join(", ", buckets));
         }
+        settings.buckets().stream()
+                .filter(bucket -> bucket.anonymous().contains(BucketSetting.UPLOAD))
+                .forEach(bucket -> session.info(
+                        "Everybody may write and delete objects in " + bucket.name() + ", without a key."));
         if (settings.tls() && settings.tlsDirectory().isEmpty()) {
             session.info("Clients must trust " + cluster.trusted()
                     + ". MOORAGE_TLS_NAMES adds host names; MOORAGE_ALLOW_HTTP=true serves plain HTTP.");
-        } else if (!settings.tls() && !settings.address().isLoopbackAddress()) {
-            session.info("This is plain HTTP: everyone on the network can read the data and the keys that pass.");
+        } else if (!settings.tls() && settings.isExposed()) {
+            session.info(PLAIN_HTTP);
+        }
+        if (showsSecret) {
+            session.info(
+                    "There is no default password. MOORAGE_ACCESS_KEY and MOORAGE_SECRET_KEY, or MINIO_ROOT_USER and"
+                            + " MINIO_ROOT_PASSWORD, set a key of your own.");
         }
         session.info(
                 "There is one copy of the data, in " + settings.directory() + ". Back it up: `moorage backup --help`.");

@@ -128,10 +128,14 @@ public final class ServedCluster {
         ServeLogging.install();
         ServerRuntime.configure();
         ServeSettings settings = ServeSettings.parse(directory, options, session.environment());
+        settings.warnings().forEach(session::warn);
         try (Closeable lock = ServeDirectory.lock(settings)) {
             boolean hadKey = Files.exists(ClusterDirectory.credentials(directory));
             LocalCluster cluster = ServeDirectory.prepare(settings);
             ServeLogging.open(cluster.supervisor().logFile());
+            if (Boolean.getBoolean(IN_IMAGE)) {
+                ImageDirectory.record(directory);
+            }
             ServedCluster served = new ServedCluster(settings, cluster);
             AccessKey key = served.start();
             Runtime.getRuntime().addShutdownHook(new Thread(served::stop, "stop"));

@@ -4,10 +4,15 @@ import io.moorage.cli.Failure;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.config.UserText;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -27,10 +32,18 @@ final class SettingSource {
                     .toList();
         }
 
-        /** Returns the text in the file that this setting names, without the blanks and line ends around it. */
+        /** Returns the file that this setting names. A relative name may be that of one of Docker's secrets. */
+        Path file() {
+            Path path = UserText.path(text);
+            return Files.notExists(path) && Files.exists(secrets().resolve(path))
+                    ? secrets().resolve(path)
+                    : path;
+        }
+
+        /** Returns the text in {@link #file}, without the blanks and line ends around it. */
         String readFile() {
             try {
-                return UserText.value(UserText.readBytes(UserText.path(text)));
+                return UserText.value(UserText.readBytes(file()));
             } catch (IOException e) {
                 throw refuse("that file cannot be read: " + Reasons.of(e));
             }
@@ -39,13 +52,28 @@ final class SettingSource {
 
     private final Map<String, String> options;
     private final Map<String, String> environment;
+    private final Set<String> read = new HashSet<>();
 
     /** @param options by their names, with the dashes */
     SettingSource(Map<String, String> options, Map<String, String> environment) {
         this.options = options;
         this.environment = new TreeMap<>(environment);
         // Kubernetes sets MOORAGE_PORT to tcp://ADDRESS:PORT if the namespace has a Service that is named moorage.
-        this.environment.values().removeIf(value -> value.isBlank() || value.startsWith("tcp://"));
+        this.environment
+                .entrySet()
+                .removeIf(variable -> variable.getValue().isBlank()
+                        || (variable.getKey().contains("_PORT")
+                                && variable.getValue().startsWith("tcp://")));
+    }
+
+    /** Where Docker and Podman mount secrets. The property is for tests. */
+    static Path secrets() {
+        return Path.of(System.getProperty("moorage.secrets", "/run/secrets"));
+    }
+
+    /** Whether the value of a variable was asked for, and has counted. */
+    boolean wasRead(String variable) {
+        return read.contains(variable);
     }
 
     /** The variables that have a value. */
@@ -58,9 +86,16 @@ final class SettingSource {
         return Optional.ofNullable(options.get(option))
                 .map(text -> new Setting(option, text.strip()))
                 .or(() -> Stream.of(variables)
-                        .flatMap(name ->
-                                Stream.ofNullable(environment.get(name)).map(text -> new Setting(name, text.strip())))
-                        .findFirst());
+                        .filter(environment::containsKey)
+                        .findFirst()
+                        .map(this::read));
+    }
+
+    private Setting read(String variable) {
+        read.add(variable);
+        // The operator strips the same blanks from a key that it imports.
+        return new Setting(
+                variable, UserText.value(environment.getOrDefault(variable, "").getBytes(StandardCharsets.UTF_8)));
     }
 
     /** Like {@link #find}, for a value that may also be in a file: that of OPTION-file or VARIABLE_FILE. */

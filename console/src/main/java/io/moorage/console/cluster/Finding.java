@@ -37,6 +37,17 @@ public record Finding(boolean isOutage, String what, String remedy, String alert
         return RUNBOOKS + alert.toLowerCase(Locale.ROOT);
     }
 
+    /** Returns this finding with a remedy for {@code moorage serve}, which has no pods and no other nodes. */
+    Finding inOneProcess() {
+        String own = switch (alert) {
+            case "MoorageVolumeLocked", "MoorageJobKeepsFailing" -> remedy;
+            case "MoorageDiskFull", "MoorageDiskFillsUp", "MoorageSpaceLow" ->
+                "Enlarge the disk of the server's directory, or delete files and snapshots.";
+            default -> "Run moorage status, and read the server's log with moorage logs serve.";
+        };
+        return new Finding(isOutage, what, own, alert);
+    }
+
     /** Returns the findings, outages first. */
     static List<Finding> of(HealthReport health, List<ClusterCondition> conditions, List<JobInfo> jobs) {
         List<Finding> findings = new ArrayList<>();

@@ -6,6 +6,7 @@ import io.moorage.console.web.Outcome;
 import io.moorage.console.web.ShellLine;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.PercentCoding;
+import io.moorage.sdk.model.ClusterState;
 import io.moorage.sdk.model.GroupInfo;
 import io.moorage.sdk.model.NodeStatus;
 import java.io.IOException;
@@ -16,7 +17,11 @@ import org.jspecify.annotations.NullMarked;
 
 /** The storage nodes, and the replicas of each group on them. */
 @NullMarked
-public record NodesPage(List<NodeStatus> nodes, List<GroupInfo> groups) {
+public record NodesPage(List<NodeStatus> nodes, List<GroupInfo> groups, boolean isOneProcess) {
+    public NodesPage(List<NodeStatus> nodes, List<GroupInfo> groups) {
+        this(nodes, groups, false);
+    }
+
 
     /** Returns the replicas of a group that are on a node. There are two while one replaces the other. */
     public static List<GroupInfo.Member> on(GroupInfo group, NodeStatus node) {
@@ -38,7 +43,10 @@ public record NodesPage(List<NodeStatus> nodes, List<GroupInfo> groups) {
         List<GroupInfo> groups = visit.api().items("/storage/groups", GroupInfo.class).stream()
                 .sorted(Comparator.comparing(GroupInfo::id))
                 .toList();
-        visit.render("nodes", new NodesPage(visit.api().items("/storage/nodes", NodeStatus.class), groups));
+        boolean isOneProcess =
+                visit.api().get("/storage/cluster", ClusterState.class).oneProcess();
+        visit.render(
+                "nodes", new NodesPage(visit.api().items("/storage/nodes", NodeStatus.class), groups, isOneProcess));
     }
 
     public static Outcome add(Visit visit) throws IOException {

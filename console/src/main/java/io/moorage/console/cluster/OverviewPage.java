@@ -15,15 +15,26 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Whether the cluster is well, its traffic and its jobs.
  *
  * @param jobsProblem why the jobs are not known; "" if they are
+ * @param lastBackup null unless the cluster is that of {@code moorage serve}
  */
 @NullMarked
 public record OverviewPage(
-        HealthReport health, ClusterState cluster, TrafficReport traffic, List<JobInfo> jobs, String jobsProblem) {
+        HealthReport health,
+        ClusterState cluster,
+        TrafficReport traffic,
+        List<JobInfo> jobs,
+        String jobsProblem,
+        @Nullable LastBackup lastBackup) {
+    public OverviewPage(
+            HealthReport health, ClusterState cluster, TrafficReport traffic, List<JobInfo> jobs, String jobsProblem) {
+        this(health, cluster, traffic, jobs, jobsProblem, null);
+    }
 
     public static void show(Visit visit) throws IOException {
         if (!visit.offers("GET /storage/health")) {
@@ -38,18 +49,22 @@ public record OverviewPage(
         } catch (Problem e) {
             jobsProblem = Reasons.of(e);
         }
+        HealthReport health = api.get("/storage/health", HealthReport.class);
+        ClusterState cluster = api.get("/storage/cluster", ClusterState.class);
         visit.render(
                 "overview",
                 new OverviewPage(
-                        api.get("/storage/health", HealthReport.class),
-                        api.get("/storage/cluster", ClusterState.class),
+                        health,
+                        cluster,
                         api.get("/storage/traffic", TrafficReport.class),
                         jobs,
-                        jobsProblem));
+                        jobsProblem,
+                        cluster.oneProcess() ? LastBackup.of(api, health.volumes()) : null));
     }
 
     public List<Finding> findings() {
         return Stream.concat(Finding.of(health, cluster.conditions(), jobs).stream(), forecast().finding().stream())
+                .map(finding -> cluster.oneProcess() ? finding.inOneProcess() : finding)
                 .toList();
     }
 

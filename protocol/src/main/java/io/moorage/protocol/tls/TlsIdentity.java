@@ -6,12 +6,10 @@ import io.grpc.TlsChannelCredentials;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.grpc.util.AdvancedTlsX509TrustManager.Verification;
-import io.grpc.util.CertificateUtils;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.TimeScale;
 import io.moorage.protocol.config.ConfigException;
-import io.moorage.protocol.config.UserText;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -19,8 +17,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
-import java.security.Signature;
-import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -48,7 +44,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>{@code tls.crt}: the certificate, followed by intermediate ones, in PEM format
- *   <li>{@code tls.key}: its private key in PKCS#8
+ *   <li>{@code tls.key}: its private key, in any form that {@link KeyFiles} reads
  *   <li>{@code ca.crt}: one or more trusted CAs. Only needed to check certificates of others
  * </ul>
  *
@@ -62,6 +58,8 @@ import org.slf4j.LoggerFactory;
 public final class TlsIdentity implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TlsIdentity.class);
     private static final long POLL_MS = TimeScale.pause(Duration.ofSeconds(5)).toMillis();
+    private static final Map<String, String> MINIO_NAMES = Map.of("tls.crt", "public.crt", "tls.key", "private.key");
+
     /** The version of TLS between the parts of a storage cluster. */
     public static final String PEER_PROTOCOL = "TLSv1.3";
     /**
@@ -110,7 +108,14 @@ public final class TlsIdentity implements AutoCloseable {
 
     /** @throws ConfigException if the files are missing or do not fit together */
     public static TlsIdentity open(Path directory) throws ConfigException {
-        return open(directory.toString(), name -> Files.readAllBytes(directory.resolve(name)));
+        return open(directory.toString(), name -> Files.readAllBytes(file(directory, name)));
+    }
+
+    /** Returns a file of a directory. One that has only MinIO's public.crt and private.key serves as well. */
+    public static Path file(Path directory, String name) {
+        boolean isMinios =
+                Files.notExists(directory.resolve("tls.crt")) && Files.exists(directory.resolve("public.crt"));
+        return directory.resolve(isMinios ? MINIO_NAMES.getOrDefault(name, name) : name);
     }
 
     /**
@@ -165,21 +170,18 @@ public final class TlsIdentity implements AutoCloseable {
         try {
             reader.read();
         } catch (IOException | GeneralSecurityException | RuntimeException e) {
-            problems.add(files + " in " + directory + " cannot be used: " + e);
+            problems.add(files + " in " + directory + " cannot be used: " + Reasons.of(e));
         }
     }
 
     private void reloadCertificate() throws IOException, GeneralSecurityException {
-        byte[] newCertificate = UserText.pem(files.read("tls.crt"));
-        byte[] newKey = UserText.pem(files.read("tls.key"));
+        byte[] newCertificate = files.read("tls.crt");
+        byte[] newKey = files.read("tls.key");
         if (Arrays.equals(newCertificate, certificateFile) && Arrays.equals(newKey, keyFile)) {
             return;
         }
-        X509Certificate[] chain = certificates(newCertificate);
-        PrivateKey key = CertificateUtils.getPrivateKey(new ByteArrayInputStream(newKey));
-        if (!belongTogether(chain[0], key)) {
-            throw new CertificateException("the private key is not that of the certificate");
-        }
+        X509Certificate[] chain = KeyFiles.certificates(newCertificate);
+        PrivateKey key = KeyFiles.keyOf(chain[0], newKey);
         if (certificate != null) {
             // The clock of the issuer may be ahead.
             chain[0].checkValidity();
@@ -191,22 +193,10 @@ public final class TlsIdentity implements AutoCloseable {
         LOG.info("{}: the certificate is valid until {}", directory, expires());
     }
 
-    private static boolean belongTogether(X509Certificate certificate, PrivateKey key) throws GeneralSecurityException {
-        if (!certificate.getPublicKey().getAlgorithm().equals(key.getAlgorithm())) {
-            return false;
-        }
-        Signature signature =
-                Signature.getInstance(key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : "SHA256withRSA");
-        signature.initSign(key);
-        byte[] signed = signature.sign();
-        signature.initVerify(certificate.getPublicKey());
-        return signature.verify(signed);
-    }
-
     private void reloadAuthorities() throws IOException, GeneralSecurityException {
         byte[] newAuthorities;
         try {
-            newAuthorities = UserText.pem(files.read("ca.crt"));
+            newAuthorities = files.read("ca.crt");
         } catch (NoSuchFileException e) {
             if (authorities.length == 0) {
                 return;
@@ -216,20 +206,12 @@ public final class TlsIdentity implements AutoCloseable {
         if (Arrays.equals(newAuthorities, authoritiesFile)) {
             return;
         }
-        X509Certificate[] trusted = certificates(newAuthorities);
+        X509Certificate[] trusted = KeyFiles.certificates(newAuthorities);
         for (AdvancedTlsX509TrustManager manager : trustManagers.values()) {
             manager.updateTrustCredentials(trusted);
         }
         authorities = trusted;
         authoritiesFile = newAuthorities;
-    }
-
-    private static X509Certificate[] certificates(byte[] pem) throws CertificateException {
-        X509Certificate[] certificates = CertificateUtils.getX509Certificates(new ByteArrayInputStream(pem));
-        if (certificates.length == 0) {
-            throw new CertificateException("there is no certificate in the file");
-        }
-        return certificates;
     }
 
     /** Presents the certificate of this process, as a server and as a client. */

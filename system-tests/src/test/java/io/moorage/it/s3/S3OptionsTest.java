@@ -404,10 +404,19 @@ class S3OptionsTest {
 
     @Test
     void probesOfMinioAnswerWithoutCredentials() {
-        assertThat(List.of("live", "ready", "other"))
+        assertThat(List.of("live", "ready?t=1", "cluster/read", "cluster?maintenance=true", "other"))
                 .map(probe ->
                         SignedHttp.unsigned("GET", "/minio/health/" + probe, "").status())
-                .containsExactly(200, 200, 403);
+                .containsExactly(200, 200, 200, 412, 403);
+    }
+
+    @Test
+    void minioAdministrationIsRefusedWithOurCommand() throws IOException {
+        SignedHttp.Answer answer = http.send("PUT", "/minio/admin/v3/add-user?accessKey=app", new byte[9], Map.of());
+
+        assertThat(answer.status()).isEqualTo(501);
+        assertThat(new ObjectMapper().readTree(answer.body()).path("Message").asText())
+                .contains("`moorage user`");
     }
 
     @Test

@@ -60,6 +60,11 @@ public final class BucketRegistry {
         return settings.find(name).map(this::bucket);
     }
 
+    /** Returns the CORS rules of a bucket; those of the server if it has none, or does not exist. */
+    Optional<CorsConfiguration> cors(String name) {
+        return find(name).flatMap(Bucket::cors).or(() -> CorsConfiguration.ofOrigins(config.corsOrigins()));
+    }
+
     boolean hasDeletedData(String name) {
         return settings.hasDeletedData(name);
     }

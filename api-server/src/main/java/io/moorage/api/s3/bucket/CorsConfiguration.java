@@ -27,6 +27,17 @@ import java.util.stream.Collectors;
 public record CorsConfiguration(List<CorsRule> rules) {
     private static final int MAX_RULES = 100;
 
+    /** Browsers take the * for all headers, except in requests with cookies (Fetch standard, "CORS protocol and credentials"). */
+    private static final List<String> EXPOSED = List.of(
+            "ETag",
+            "Accept-Ranges",
+            "Content-Range",
+            "Content-Disposition",
+            "Date",
+            "x-amz-request-id",
+            "x-amz-version-id",
+            "*");
+
     private static boolean allows(CorsRule rule, String origin, String method) {
         return rule.allowedMethods().stream().anyMatch(allowed -> allowed.name().equals(method))
                 && rule.allowedOrigins().stream().anyMatch(pattern -> matches(pattern, origin));
@@ -105,7 +116,7 @@ public record CorsConfiguration(List<CorsRule> rules) {
                         () -> new S3Exception(S3ErrorCode.BAD_REQUEST, "Invalid Access-Control-Request-Method: null"));
         String requestHeaders =
                 exchange.header("Access-Control-Request-Headers").orElse("");
-        of(exchange, registry)
+        registry.cors(exchange.target().bucket())
                 .flatMap(cors -> cors.preflight(origin, method, requestHeaders))
                 .orElseThrow(() -> new S3Exception(
                         S3ErrorCode.ACCESS_FORBIDDEN,
@@ -122,15 +133,18 @@ public record CorsConfiguration(List<CorsRule> rules) {
         if (origin.isPresent() && !head.method().equals("OPTIONS")) {
             String method =
                     head.headers().first("Access-Control-Request-Method").orElse(head.method());
-            registry.find(bucket)
-                    .flatMap(Bucket::cors)
+            registry.cors(bucket)
                     .ifPresent(
                             cors -> cors.responseHeaders(origin.get(), method).forEach(http.context()::header));
         }
     }
 
-    private static Optional<CorsConfiguration> of(S3Exchange exchange, BucketRegistry registry) {
-        return registry.find(exchange.target().bucket()).flatMap(Bucket::cors);
+    /** Returns a rule that allows some origins every request; empty if there are none. */
+    static Optional<CorsConfiguration> ofOrigins(List<String> origins) {
+        return origins.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new CorsConfiguration(List.of(
+                        new CorsRule(null, List.of(CorsMethod.values()), origins, List.of("*"), EXPOSED, null))));
     }
 
     /**

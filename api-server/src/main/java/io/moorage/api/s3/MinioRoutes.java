@@ -1,0 +1,104 @@
+package io.moorage.api.s3;
+
+import io.javalin.http.Context;
+import io.javalin.http.HandlerType;
+import io.moorage.api.cluster.HealthApi;
+import io.moorage.api.errors.HttpError;
+import io.moorage.api.http.HttpExchange;
+import io.moorage.api.s3.http.RequestHead;
+import io.moorage.api.s3.http.S3Target;
+import io.moorage.protocol.Reasons;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The paths below /minio of the S3 port, which Compose files, charts and scripts that were written for MinIO call. A bucket may be named
+ * minio too: signed requests reach its keys below health/, and the other addresses of S3 reach all its keys.
+ */
+@NullMarked
+final class MinioRoutes {
+    private static final Set<String> PROBES =
+            Set.of("/minio/health/live", "/minio/health/ready", "/minio/health/cluster", "/minio/health/cluster/read");
+
+    private static final Pattern ADMINISTRATION = Pattern.compile("/minio/(?:admin|kms)/v\\d+/(.*)");
+
+    /** What replaces a call, by a word in its path. The first match counts. */
+    private static final List<Map.Entry<Pattern, String>> REMEDIES = List.of(
+            Map.entry(Pattern.compile("polic"), "use `moorage user create --grant`, or a bucket policy"),
+            Map.entry(Pattern.compile("user|account|access-key|group|iam"), "use `moorage user`"),
+            Map.entry(Pattern.compile("quota"), "use `moorage volume`"),
+            Map.entry(Pattern.compile("heal(?!th)"), "use `moorage fsck`"),
+            Map.entry(Pattern.compile("^(trace|log)"), "use `moorage logs`"),
+            Map.entry(Pattern.compile("config"), "use `moorage config`"),
+            Map.entry(Pattern.compile("info"), "use `moorage status`"));
+
+    private MinioRoutes() {}
+
+    static boolean isProbe(Context context) {
+        return PROBES.contains(context.path())
+                && (context.method() == HandlerType.GET || context.method() == HandlerType.HEAD)
+                && context.header("Authorization") == null
+                && !Objects.requireNonNullElse(context.queryString(), "").contains("Signature=");
+    }
+
+    static void probe(HttpExchange exchange, HealthApi health) throws IOException {
+        String path = exchange.context().path();
+        if (path.endsWith("/live")) {
+            health.live(exchange);
+        } else if (path.contains("/cluster") && exchange.query("maintenance").equals("true")) {
+            // MinIO's 200 promises that the server can be stopped without an outage.
+            throw new MinioError(
+                    412,
+                    "PreconditionFailed",
+                    "this probe does not know whether a server can be stopped without an outage; see `moorage status`");
+        } else {
+            health.ready(exchange);
+        }
+    }
+
+    /** Refuses the calls of {@code mc admin}. Read as S3, they would store their bodies in a bucket named minio, and seem to succeed. */
+    static void refuseAdministration(RequestHead head, List<String> domains) {
+        Matcher call = ADMINISTRATION.matcher(head.rawPath());
+        if (call.matches() && S3Target.bucketInHost(head.host(), domains).isEmpty()) {
+            String remedy = REMEDIES.stream()
+                    .filter(entry -> entry.getKey().matcher(call.group(1)).find())
+                    .map(Map.Entry::getValue)
+                    .findFirst()
+                    .orElse("see `moorage --help`");
+            throw new MinioError(
+                    501,
+                    "NotImplemented",
+                    "This server is Moorage, which does not support `mc admin`, and has changed nothing; " + remedy);
+        }
+    }
+
+    /** An error in JSON, the only form that all releases of MinIO's library madmin-go read. */
+    private static final class MinioError extends HttpError {
+        private static final long serialVersionUID = 1L;
+
+        private final String code;
+
+        MinioError(int status, String code, String message) {
+            super(status, message);
+            this.code = code;
+        }
+
+        @Override
+        public void write(Context context, String requestId) {
+            writeHead(context);
+            context.contentType("application/json");
+            context.result(HttpExchange.JSON
+                    .createObjectNode()
+                    .put("Code", code)
+                    .put("Message", Reasons.of(this))
+                    .put("RequestId", requestId)
+                    .toString());
+        }
+    }
+}

@@ -1,0 +1,156 @@
+package io.moorage.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.common.base.Splitter;
+import com.google.common.collect.ObjectArrays;
+import io.moorage.protocol.tls.PeerRole;
+import io.moorage.testkit.FreePorts;
+import io.moorage.testkit.TestCertificates;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code moorage server} with what was written for MinIO, behind the nginx block of the manual. Needs curl and nginx. */
+class MinioReplacementIT {
+    private static final String SECRET = "my sécret #1";
+
+    @TempDir
+    Path directory;
+
+    private final int proxyPort = FreePorts.one();
+
+    @Test
+    void servesWithMiniosSettingsBehindTheProxyOfTheManual() throws Exception {
+        Optional<Path> nginx = Splitter.on(File.pathSeparator)
+                .splitToStream(System.getenv("PATH") + File.pathSeparator + "/usr/sbin")
+                .map(each -> Path.of(each, "nginx"))
+                .filter(Files::isExecutable)
+                .findFirst();
+        assumeTrue(nginx.isPresent(), "nginx is not installed");
+        String page = Files.readString(Path.of("../docs/how-to/run-one-container.md"));
+        try (ServeProcess server = new ServeProcess(Files.createDirectory(directory.resolve("a b#%(c)")))) {
+            server.verb = "server";
+            server.environment.put("MINIO_ACCESS_KEY", "app");
+            server.environment.put(
+                    "MINIO_SECRET_KEY_FILE",
+                    Files.writeString(directory.resolve("secret"), SECRET).toString());
+            server.environment.put("MINIO_DEFAULT_BUCKETS", "private;open:public;listed:download");
+            server.environment.put("MINIO_PROMETHEUS_AUTH_TYPE", "public");
+            Pattern.compile("(MOORAGE_S3_DOMAINS|MOORAGE_SERVER_TRUSTED_PROXIES)=(\\S+)")
+                    .matcher(page)
+                    .results()
+                    .forEach(variable -> server.environment.put(variable.group(1), variable.group(2)));
+            server.start("--address", "127.0.0.1:" + server.s3Port, "--console-address", "127.0.0.1:" + server.port);
+            assertThat(server.output()).contains("MINIO_PROMETHEUS_AUTH_TYPE has no effect");
+            server.moorage(0, "ls", "private:");
+
+            Process proxy = startProxy(nginx.get(), page, server);
+            try {
+                await().atMost(Duration.ofMinutes(1))
+                        .untilAsserted(() -> assertThat(curl("s3.example.org/minio/health/live"))
+                                .startsWith("HTTP/1.1 200"));
+                checkS3(server);
+                assertThat(curl("console.example.org/", "--header", "Accept: text/html"))
+                        .contains("Location: console/");
+                assertThat(curl("console.example.org/console/sign-in")).startsWith("HTTP/1.1 200");
+                assertThat(curl("other.example.org/private/a")).contains(" 403 ", "--s3-domain other.example.org");
+            } finally {
+                proxy.destroyForcibly().waitFor();
+            }
+        }
+    }
+
+    private void checkS3(ServeProcess server) throws Exception {
+        Path large = Files.write(directory.resolve("large"), new byte[2 << 20]);
+        assertThat(signed(
+                        server,
+                        "s3.example.org/private/a//b%20c",
+                        "--upload-file",
+                        large.toString(),
+                        "--header",
+                        "x-amz-meta-a_b: c"))
+                .contains("HTTP/1.1 200");
+        assertThat(signed(server, "private.s3.example.org/a//b%20c", "--head"))
+                .contains("x-amz-meta-a_b: c", "Length: 2097152");
+        assertThat(List.of(
+                        curl("s3.example.org/open/a", "--upload-file", large.toString()),
+                        curl("s3.example.org/listed"),
+                        curl("s3.example.org/listed/a", "--request", "DELETE"),
+                        curl("s3.example.org/private")))
+                .map(answer -> answer.contains("HTTP/1.1 200"))
+                .containsExactly(true, true, false, false);
+        assertThat(curl(
+                        "s3.example.org/private/a",
+                        "--request",
+                        "OPTIONS",
+                        "--header",
+                        "Origin: http://localhost:3000",
+                        "--header",
+                        "Access-Control-Request-Method: PUT"))
+                .contains("Access-Control-Allow-Origin: *");
+    }
+
+    private Process startProxy(Path nginx, String page, ServeProcess server) throws IOException {
+        int from = page.indexOf("```nginx\n") + "```nginx\n".length();
+        String block = page.substring(from, page.indexOf("```", from))
+                .replace("listen 443", "listen 127.0.0.1:" + proxyPort)
+                .replace(":8000;", ":" + server.port + ";")
+                .replace(":9000;", ":" + server.s3Port + ";")
+                .replace(
+                        "/etc/ssl/moorage",
+                        new TestCertificates().issue(directory, PeerRole.API).toString());
+        Path config = Files.writeString(directory.resolve("nginx.conf"), """
+                daemon off; master_process off; pid nginx.pid; error_log stderr;
+                events {}
+                http {
+                  access_log off;
+                  client_body_temp_path nginx; proxy_temp_path nginx; fastcgi_temp_path nginx; uwsgi_temp_path nginx; scgi_temp_path nginx;
+                  %s
+                }
+                """.formatted(block));
+        return new ProcessBuilder(nginx.toString(), "-p", directory.toString(), "-c", config.toString(), "-e", "stderr")
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve("nginx.log").toFile())
+                .start();
+    }
+
+    private String signed(ServeProcess server, String url, String... options) throws Exception {
+        return curl(
+                url,
+                ObjectArrays.concat(
+                        options,
+                        new String[] {
+                            "--config",
+                            server.data.resolve("curlrc").toString(),
+                            "--aws-sigv4",
+                            "aws:amz:us-east-1:s3",
+                            "--header",
+                            "x-amz-content-sha256: UNSIGNED-PAYLOAD"
+                        },
+                        String.class));
+    }
+
+    /** Returns the headers and the body that the proxy answers with, whatever host the URL has. */
+    private String curl(String url, String... options) throws Exception {
+        List<String> command =
+                new ArrayList<>(List.of("curl", "--silent", "--show-error", "--include", "--insecure", "--http1.1"));
+        command.addAll(List.of(
+                "--max-time", "60", "--noproxy", "*", "--connect-to", "::127.0.0.1:" + proxyPort, "https://" + url));
+        command.addAll(List.of(options));
+        Process curl = new ProcessBuilder(command).redirectErrorStream(true).start();
+        return new String(curl.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
+                + Files.readString(directory.resolve("nginx.log"));
+    }
+}
