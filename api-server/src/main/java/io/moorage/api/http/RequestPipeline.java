@@ -16,12 +16,14 @@ import io.moorage.client.MoorageException;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.v1.ErrorCode;
+import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.regex.Pattern;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.io.EofException;
 import org.slf4j.Logger;
@@ -52,6 +54,15 @@ public final class RequestPipeline {
     private static final String HANDLED = "answered";
     private static final int MAX_BUFFERED_KIB = 64 * 1024;
 
+    /**
+     * Response headers that an error keeps. All others describe what the handler could not send after all, and clients would apply them
+     * to the error document: boto3, for one, checks it against the object's checksum.
+     */
+    private static final Pattern HEADERS_OF_EXCHANGE = Pattern.compile(
+            "date|connection|vary|set-cookie|x-request-id|x-amz-request-id|x-amz-id-2|x-amzn-requestid|x-amz-bucket-region"
+                    + "|access-control-.*|cross-origin-.*|content-security-policy|x-content-type-options|referrer-policy",
+            Pattern.CASE_INSENSITIVE);
+
     /** How a request counts in the traffic that the console shows. */
     public enum Traffic {
         /** Its duration is that of the cluster. */
@@ -80,8 +91,7 @@ public final class RequestPipeline {
             BODY_TOO_SLOW,
             /** The body ended before its announced length, or the connection broke. */
             BODY_INCOMPLETE,
-            /** The Host header names another host than this server, which listens to this machine only. */
-            WRONG_HOST,
+
             /** An exception that no handler should throw. Its stack trace is in the log, under the request id. */
             BUG
         }
@@ -93,6 +103,9 @@ public final class RequestPipeline {
         HttpError error(MoorageException failure);
 
         HttpError error(Failure failure);
+
+        /** The response to a request for another host than this server, which listens to this machine only. */
+        HttpError wrongHost(String message);
 
         /** The response to a request above a rate limit. The pipeline adds {@code Retry-After}. */
         HttpError rateLimited(String message);
@@ -118,6 +131,9 @@ public final class RequestPipeline {
     final int minBytesPerSecond;
     final List<IpRange> trustedProxies;
     private final BrowserGuard browsers;
+    private final BrowserGuard browsersOfS3Port;
+    private final int s3Port;
+    private final AtomicBoolean hasLoggedWrongHost = new AtomicBoolean();
     private final AuditLog audit;
 
     /** @param accessLog whether each request is logged; may change at any time */
@@ -137,6 +153,8 @@ public final class RequestPipeline {
         this.minBytesPerSecond = config.limits().minBytesPerSecond();
         this.trustedProxies = config.server().trustedProxies();
         this.browsers = new BrowserGuard(config.server().host(), config.s3().domains());
+        this.browsersOfS3Port = new BrowserGuard(config.s3().host(), config.s3().domains());
+        this.s3Port = config.s3().port();
         metrics.gauge(frontEnd.metricName() + ".free", slots, RequestSlots::free);
     }
 
@@ -169,9 +187,7 @@ public final class RequestPipeline {
             if (!counted && !probe) {
                 throw overloaded();
             }
-            if (!browsers.isHostAllowed(context.req())) {
-                throw frontEnd.error(FrontEnd.Failure.WRONG_HOST);
-            }
+            checkHost(context.req());
             handler.handle(exchange);
             exchange.paceResult();
         } catch (LimitExceededException e) {
@@ -214,6 +230,18 @@ public final class RequestPipeline {
             }
             record(exchange, nanos);
             MDC.remove("request");
+        }
+    }
+
+    /** Logs the first refusal, because answers to HEAD have no message, and many clients show none. */
+    private void checkHost(HttpServletRequest request) {
+        BrowserGuard guard = request.getLocalPort() == s3Port ? browsersOfS3Port : browsers;
+        if (!guard.isHostAllowed(request)) {
+            String message = BrowserGuard.describeWrongHost(request);
+            if (!hasLoggedWrongHost.getAndSet(true)) {
+                LOG.warn("refused a request: {}", message);
+            }
+            throw frontEnd.wrongHost(message);
         }
     }
 
@@ -267,10 +295,10 @@ public final class RequestPipeline {
             return;
         }
         context.res().resetBuffer();
-        // Set by the handler for the content that it could not send after all.
-        for (String header :
-                List.of("Content-Length", "Content-Range", "Content-Encoding", "Cache-Control", "Expires")) {
-            context.res().setHeader(header, null);
+        for (String header : List.copyOf(context.res().getHeaderNames())) {
+            if (!HEADERS_OF_EXCHANGE.matcher(header).matches()) {
+                context.res().setHeader(header, null);
+            }
         }
         error.write(context, exchange.requestId());
     }
