@@ -93,14 +93,20 @@ public final class CsiMain {
 
     private void startPlugin() throws IOException, MountException, InterruptedException {
         Succession succession = awaitTurn(Role.PLUGIN);
-        MountHolder holder = MountHolder.open(stateDirectory(), new MountHolder.Listener() {
+        UntoldLosses losses = new UntoldLosses();
+MountHolder holder = MountHolder.open(stateDirectory(), new MountHolder.Listener() {
+@Override
+public void lostChanges(MountSettings mount, String message) {
+losses.add(mount, message);
+}
+
             @Override
             public void warning(MountSettings mount, String message) {
                 log.warn("{}: {}", mount.source(), message);
             }
         });
         Path socket = pluginDirectory().resolve("csi.sock");
-        PodMounts mounts = new PodMounts(holder, pluginDirectory().resolve("mounts"));
+        PodMounts mounts = new PodMounts(holder, losses, pluginDirectory().resolve("mounts"));
         StalledMounts stalled = new StalledMounts(holder, mounts);
         DaemonThreads.named("stalled-mounts")
                 .newThread(() -> {

@@ -100,7 +100,11 @@ final class PublishSettings {
                 && one.access().authorization().equals(other.access().authorization());
     }
 
-    /** Returns whether both show the same files in the same way. */
+    static String namespaceOf(MountSettings mount) {
+return mount.labels().getOrDefault(NAMESPACE, "");
+}
+
+/** Returns whether both show the same files in the same way. */
     static boolean isSameView(MountSettings one, MountSettings other) {
         return one.source().equals(other.source())
                 && one.readOnly() == other.readOnly()
