@@ -1,5 +1,6 @@
 package io.moorage.mount.simulation;
 
+import com.google.common.collect.Lists;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -214,7 +215,7 @@ final class ExclusiveWorkload extends Workload {
                     : e.number() == Errno.EDQUOT && (hasQuota || world.has(MountSimulation.Fault.REFUSALS));
             hasLostLease |= isLoss;
             assertThat(isLoss || (mayBeRefused && isRefusal))
-                    .as("a fault explains %s", Errno.nameOf(e.number()))
+                    .as("a fault explains %s after the warnings %s", Errno.nameOf(e.number()), Lists.reverse(holder.warnings).stream().limit(3).toList())
                     .isTrue();
         }
     }

@@ -140,9 +140,7 @@ final class SimulatedCluster implements AutoCloseable {
                 .setHolder(HOLDER)
                 .setCall(request.toBuilder().setBatch(BatchCall.getDefaultInstance()))
                 .build();
-        if (apply(Command.newBuilder().setMount(empty)).getFailure().getCode() == ErrorCode.ERROR_CODE_SLOW_DOWN) {
-            return LATER;
-        }
+        
         MountResponse answer = responseTo(empty.toBuilder());
         int offset = 0;
         for (DeferredChange change : request.getBatch().getChangesList()) {
@@ -175,7 +173,10 @@ final class SimulatedCluster implements AutoCloseable {
 
     private MountResponse responseTo(MountCommand.Builder command) {
         Result result = apply(Command.newBuilder().setMount(command));
-        return result.hasFailure() ? refusalOf(result) : VolumeMounts.responseOf(result);
+        if (result.getFailure().getCode() == ErrorCode.ERROR_CODE_SLOW_DOWN) {
+return LATER.response();
+}
+return result.hasFailure() ? refusalOf(result) : VolumeMounts.responseOf(result);
     }
 
     private static MountResponse refusalOf(Result result) {
