@@ -30,7 +30,7 @@ public final class ChangeWatch implements AutoCloseable {
     private String position;
     private String afterFetched;
 
-    /** The end of each position: @ and the epoch of the volume. Empty until a server has named one. */
+    /** The end of each position, with the epoch of the volume. Empty until a server has named one. */
     private String epoch;
 
     private volatile boolean isClosed;

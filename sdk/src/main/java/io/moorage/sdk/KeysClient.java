@@ -26,7 +26,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class KeysClient {
-    private static final Duration MAX_SILENCE = ApiRequest.of("GET", "/").maxSilence();
+    private static final Duration MAX_SILENCE = Duration.ofMinutes(1);
 
     private final ApiClient http;
     private final VolumeView view;
