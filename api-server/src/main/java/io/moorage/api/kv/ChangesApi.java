@@ -30,7 +30,11 @@ public final class ChangesApi {
         String since = EventStream.since(exchange, "now");
         int at = since.indexOf('@');
         Optional<Position> after = ChangeJson.since(at < 0 ? since : since.substring(0, at), kv);
-        Kv.Origin origin = kv.origin(after.map(Position::version).orElse(0L));
+        Kv.Origin origin = volumes.originForReader(
+                exchange,
+                exchange.pathParam("volume"),
+                exchange.query("prefix"),
+                after.map(Position::version).orElse(0L));
         String epoch = at < 0 ? exchange.query("epoch") : since.substring(at + 1);
         if ((!epoch.isEmpty() && HttpExchange.number("epoch", epoch, 0, Long.MAX_VALUE) != origin.epoch())
                 || after.filter(position -> !position.canBeOf(origin)).isPresent()) {

@@ -23,10 +23,11 @@ public final class LeasesApi {
         if (body.ttlMs() == null) {
             throw Problem.invalid("'ttlMs' is missing: the lease's time to live, 1000 to 86400000");
         }
-        Kv kv = kv(exchange);
-        long epoch = kv.origin(0).epoch();
+        long epoch =
+                volumes.originForWriter(exchange, exchange.pathParam("volume")).epoch();
         LeaseInfo json = KvJson.of(
-                        kv.grantLease(Duration.ofMillis(body.ttlMs()), exchange.once(exchange.callOptions())), null)
+                        kv(exchange).grantLease(Duration.ofMillis(body.ttlMs()), exchange.once(exchange.callOptions())),
+                        null)
                 .inEpoch(epoch);
         exchange.context().header("Location", "/leases/" + exchange.pathParam("volume") + "/" + json.lease());
         exchange.json(201, json);

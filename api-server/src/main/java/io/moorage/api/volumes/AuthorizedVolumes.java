@@ -60,6 +60,18 @@ public record AuthorizedVolumes(VolumeAccess volumes) {
         }
     }
 
+    /** Returns {@link Kv#origin} to a sender who may list the keys with a prefix. */
+    public Kv.Origin originForReader(HttpExchange exchange, String volume, String prefix, long version) {
+        exchange.authorizer().check(Authorizer.Permission.LIST, Authorizer.Scope.below(volume, prefix));
+        return volumes.keyspaces().apply(findAndCharge(exchange, volume)).origin(version);
+    }
+
+    /** Returns {@link Kv#origin} to a sender who may grant leases, which needs no right to read. */
+    public Kv.Origin originForWriter(HttpExchange exchange, String volume) {
+        exchange.authorizer().checkWritesAnywhere(volume);
+        return volumes.keyspaces().apply(findAndCharge(exchange, volume)).origin(0);
+    }
+
     /** To be called after the rights were checked. */
     private VolumeRef findAndCharge(HttpExchange exchange, String volume) {
         VolumeRef found = volumes.find(volume);
