@@ -221,7 +221,7 @@ paths:
     post:
       summary: 'Append to a file, upload one in parts, or move or copy a file or directory'
       parameters:
-        - {name: op, in: query, required: true, schema: {enum: [append, move, copy, begin-upload, upload-part, complete-upload, abort-upload]}}
+        - {name: op, in: query, required: true, schema: {enum: [append, move, copy, begin-upload, upload-part, move-parts, abort-upload]}}
         - {name: upload, in: query, description: The id that begin-upload has returned, schema: {type: string}}
         - {name: part, in: query, schema: {type: integer, minimum: 1, maximum: 10000}}
         - {name: to, in: query, schema: {type: string}}

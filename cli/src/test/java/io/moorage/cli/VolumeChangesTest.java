@@ -32,7 +32,7 @@ class VolumeChangesTest {
     private final List<String> requests = new CopyOnWriteArrayList<>();
     private final List<String> answers = new CopyOnWriteArrayList<>();
     private final List<String> jobRequests = new CopyOnWriteArrayList<>();
-    private volatile String jobs = "404 {'type':'not-found'}";
+    private volatile String jobs = "404 {'type':'https://moorage.io/problems/not-found'}";
     private HttpServer server;
 
     @BeforeEach
@@ -143,7 +143,7 @@ class VolumeChangesTest {
 
     @Test
     void encryptAsksOnlyOnceForJobsThatItMayNotSee() {
-        jobs = "403 {'type':'forbidden'}";
+        jobs = "403 {'type':'https://moorage.io/problems/forbidden'}";
         assertThat(moorage(
                         "volume encrypt v",
                         encryption(200, 1, "Migrating"),
@@ -167,7 +167,7 @@ class VolumeChangesTest {
         assertThat(moorage("node drain c-node-3", draining, "200 {'maintenance':'drained'}"))
                 .isZero();
         assertThat(requests).hasSize(2);
-        assertThat(moorage("node rm c-node-3", draining, "404 {'code':'not-found'}"))
+        assertThat(moorage("node rm c-node-3", draining, "404 {'type':'https://moorage.io/problems/not-found'}"))
                 .isZero();
         assertThat(requests).hasSize(2);
         assertThat(moorage("node add", "202 {'name':'c-node-3','maintenance':'none'}", "200 {'state':'Ready'}"))

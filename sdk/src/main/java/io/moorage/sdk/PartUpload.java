@@ -112,8 +112,7 @@ final class PartUpload {
     }
 
     private FileInfo complete(ApiRequest upload, List<String> versions, long size) {
-        ApiRequest request =
-                options.applyTo(upload).query("op", "complete-upload").json(new FileParts(versions));
+        ApiRequest request = options.applyTo(upload).query("op", "move-parts").json(new FileParts(versions));
         if (options.headers().keySet().stream().anyMatch(name -> name.matches("(?i).*-digest"))) {
             request = request.maxSilence(request.maxSilence().plusSeconds(size / MIN_VERIFIED_BYTES_PER_SECOND));
         }

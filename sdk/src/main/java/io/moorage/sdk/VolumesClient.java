@@ -20,6 +20,9 @@ import org.jspecify.annotations.NullMarked;
 public final class VolumesClient {
     private static final String PATH = "/storage/volumes";
 
+    /** The server answers when it has checked everything. */
+    private static final Duration CHECK_SILENCE = Duration.ofMinutes(30);
+
     private final ApiClient http;
 
     VolumesClient(ApiClient http) {
@@ -74,7 +77,8 @@ public final class VolumesClient {
 
     /** Checks entries, reference counts and extents against each other. */
     public CheckReport check(String name, boolean repairs) {
-        return http.send(request("POST", name, "/check").query("repair", repairs), CheckReport.class);
+        return http.send(
+                request("POST", name, "/check").query("repair", repairs).maxSilence(CHECK_SILENCE), CheckReport.class);
     }
 
     /**
@@ -83,7 +87,10 @@ public final class VolumesClient {
      */
     public CheckReport.Contents checkContents(String name, String startAfter) {
         return http.send(
-                request("POST", name, "/check-contents").query("startAfter", startAfter), CheckReport.Contents.class);
+                request("POST", name, "/check-contents")
+                        .query("startAfter", startAfter)
+                        .maxSilence(CHECK_SILENCE),
+                CheckReport.Contents.class);
     }
 
     /** Searches a part of a volume for files that have lost bytes. Start with "", and continue with the page's {@code next}. */

@@ -17,7 +17,6 @@ import io.moorage.sdk.model.VolumeChangesBuilder;
 import io.moorage.sdk.model.VolumeInfo;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Supplier;
 
 /**
@@ -73,17 +72,19 @@ record SdkAdminTrials(SdkTrials trials, ApiServerFixture server) {
                 volume + "-b",
                 hasVolume(volume + "-b"),
                 true);
-        Map<String, String> labels = Map.of("team", "a");
+
         trials.change(
                 () -> volumes.update(
                                 volume,
-                                VolumeChangesBuilder.builder().labels(labels).build(),
+                                VolumeChangesBuilder.builder()
+                                        .consistency("strong")
+                                        .build(),
                                 WAIT)
                         .body()
-                        .labels(),
-                labels,
-                () -> truth.get(volume).labels(),
-                labels);
+                        .consistency(),
+                "strong",
+                () -> truth.get(volume).consistency(),
+                "strong");
         trials.read(api -> api.volumes().list().stream()
                 .map(VolumeInfo::name)
                 .filter(volume::equals)

@@ -70,8 +70,10 @@ class SdkFaultProperties {
 
     @AfterContainer
     static void stop() throws IOException {
-        direct.close();
-        cluster.close();
+        if (direct != null) {
+            direct.close();
+            cluster.close();
+        }
         DiskDamage.deleteTree(directory);
     }
 

@@ -184,7 +184,7 @@ enum Way {
                 String part = scene.send("POST", path + "upload-part&part=1" + upload, CONTENT);
                 scene.send(
                         "POST",
-                        path + "complete-upload" + upload,
+                        path + "move-parts" + upload,
                         "{'versions': [" + Wire.JSON.readTree(part).get("version") + "]}");
             };
         }

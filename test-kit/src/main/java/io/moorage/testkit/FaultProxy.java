@@ -87,6 +87,7 @@ public final class FaultProxy implements AutoCloseable {
 
     private static final String OVERLOADED =
             "{\"type\":\"https://moorage.io/problems/slow-down\",\"status\":503,\"detail\":\"retry\"}";
+    private static final List<Fault> FAULTS = List.of(Fault.values());
     private static final int MAX_DELAY_MS = 100;
 
     private final int serverPort;
@@ -197,8 +198,7 @@ public final class FaultProxy implements AutoCloseable {
     private Optional<HttpMessage> handle(HttpMessage request) throws IOException, InterruptedException {
         Random dice = new Random(random.nextLong());
         Fault fault = Objects.requireNonNullElse(
-                script.poll(),
-                dice.nextDouble() < faultRate ? Fault.values()[dice.nextInt(1, Fault.values().length)] : Fault.NONE);
+                script.poll(), dice.nextDouble() < faultRate ? FAULTS.get(dice.nextInt(1, FAULTS.size())) : Fault.NONE);
         Page page = PAGES.get(dice.nextInt(PAGES.size()));
         log.add(fault + (fault.name().startsWith("PAGE") ? " " + page.status : "") + " "
                 + request.lines().get(0));

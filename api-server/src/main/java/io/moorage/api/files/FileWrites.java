@@ -123,12 +123,11 @@ public final class FileWrites {
                 upload.begin(withOwnership(exchange, path, upload.optionsOfHeaders(metadata(exchange.context()))));
             }
             case "upload-part" -> new FileUploads(volumes, exchange, path).putPart();
-            case "complete-upload" -> answer(exchange, path, new FileUploads(volumes, exchange, path).complete());
+            case "move-parts" -> answer(exchange, path, new FileUploads(volumes, exchange, path).complete());
             case "abort-upload" -> new FileUploads(volumes, exchange, path).abort();
             default ->
-                throw Problem.invalid(
-                        "op '" + operation
-                                + "' must be append, move or copy, or begin-upload, upload-part, complete-upload or abort-upload");
+                throw Problem.invalid("op '" + operation
+                        + "' must be append, move or copy, or begin-upload, upload-part, move-parts or abort-upload");
         }
     }
 
