@@ -167,10 +167,10 @@ class MountCommandTest {
                 "/usr/bin/python3", "src/test/resources/mounts/" + script, check, one + "", other + ""));
     }
 
-    /** The reader may also write, so its open does not fetch the former bytes. */
+    /** The file is too large for a lookup or an open to fetch its former bytes. */
     @Test
     void aReaderOfAFileThatAPutReplacesGetsNoMixture() throws Exception {
-        byte[] bytes = new byte[10];
+        byte[] bytes = new byte[200_000];
         Files.write(first.resolve("model"), bytes);
         try (FileChannel reader = FileChannel.open(second.resolve("model"), READ, WRITE)) {
             Arrays.fill(bytes, (byte) 1);

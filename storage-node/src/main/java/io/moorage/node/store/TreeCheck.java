@@ -4,11 +4,14 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.command.KeyRules;
+import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.CheckReferencesResponse;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.Lease;
 import io.moorage.protocol.v1.RangeLock;
+import io.moorage.protocol.v1.SessionState;
 import io.moorage.protocol.v1.Volume;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -137,7 +140,7 @@ final class TreeCheck {
                     .map(RangeLock::getSession)
                     .distinct()
                     .forEach(session -> {
-                        holders[0]++;
+                        holders[0] += isForfeited(session) ? 0 : 1;
                         if (!hasLease(session)
                                 || reader.get(Family.DATA, Keys.lockedFile(id, session, fileId)) == null) {
                             faults.accept(
@@ -145,10 +148,20 @@ final class TreeCheck {
                         }
                     });
         });
-        long noted = forEach(Family.DATA, Keys.lockedFile(id, 0, 0), Keys.lockedFile(id, -1, 0), (key, value) -> {});
-        if (noted != holders[0]) {
-            faults.accept("sessions have locks in " + holders[0] + " files, and their records name " + noted);
+        long[] noted = {0};
+        forEach(Family.DATA, Keys.lockedFile(id, 0, 0), Keys.lockedFile(id, -1, 0), (key, value) -> {
+            noted[0] += isForfeited(Keys.sessionOfLockedFile(key)) ? 0 : 1;
+        });
+        if (noted[0] != holders[0]) {
+            faults.accept("sessions have locks in " + holders[0] + " files, and their records name " + noted[0]);
         }
+    }
+
+    /** Others may have taken the locks of such a session. Its records stay until it is removed. */
+    private boolean isForfeited(long session) {
+        byte[] lease = reader.get(Family.LEASES, Keys.lease(id, session));
+        return lease != null
+                && Invariant.parse("a lease", Lease.parser(), lease).getState() == SessionState.SESSION_STATE_FORFEITED;
     }
 
     private boolean hasLease(long lease) {

@@ -314,6 +314,10 @@ public final class Keys {
         return ByteBuffer.wrap(record).getLong(record.length - Long.BYTES);
     }
 
+    public static long sessionOfLockedFile(byte[] record) {
+        return ByteBuffer.wrap(record).getLong(record.length - 2 * Long.BYTES);
+    }
+
     /**
      * The records of a tree are in DATA, after the id 0 that no extent has. There they need no range of their own in {@link #rangesOf},
      * whose length is part of the progress of running migrations.
