@@ -40,9 +40,13 @@ final class WireScenario {
             "unreadableKeys",
             "diskId",
             "ruleWarnings",
+            "s3.cors-origins",
             "keptVersions",
             "kept",
+            "epoch",
             "verifiedAt",
+            "oneProcess",
+            "s3Endpoint",
             "clockAheadMs");
 
     /** The body is a null node unless it is JSON. */
