@@ -76,6 +76,12 @@ public final class ClusterDirectory {
 
     /** @throws Failure unless the directory is missing, empty except for the key of backups, or a cluster's */
     public static void checkUsable(Path directory) throws IOException {
+        // RocksDB gets paths in JNI's modified UTF-8, which spells these characters differently from the file system.
+        if (directory.toString().codePoints().anyMatch(Character::isSupplementaryCodePoint)) {
+            throw Failure.usage(
+                    directory + " has an emoji or another character above U+FFFF, which the database cannot open;"
+                            + " name a symbolic link to it, or another directory");
+        }
         if (Files.exists(directory) && !Files.isDirectory(directory)) {
             throw Failure.usage(directory + " is not a directory; name another one with --data");
         }

@@ -2,6 +2,7 @@ package io.moorage.cli.serve;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.moorage.cli.Failure;
 import io.moorage.cli.cluster.ClusterDirectory;
@@ -98,6 +99,14 @@ class ServeSettingsTest {
         Files.createDirectory(directory.resolve(".minio.sys"));
         assertThatThrownBy(() -> ServeDirectory.lock(parse("A=b"))).hasMessageContaining("holds the data of MinIO");
         assertThat(directory.toFile().list()).containsExactly(".minio.sys");
+    }
+
+    @Test
+    void refusesAPathThatTheDatabaseCannotOpen() {
+        assumeTrue("UTF-8".equals(System.getProperty("sun.jnu.encoding")));
+        assertThatThrownBy(
+                        () -> ClusterDirectory.checkUsable(directory.resolve("photos " + Character.toString(0x1F4F7))))
+                .hasMessageContaining("symbolic link");
     }
 
     @Test

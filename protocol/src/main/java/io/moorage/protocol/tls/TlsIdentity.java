@@ -7,7 +7,6 @@ import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.grpc.util.AdvancedTlsX509TrustManager.Verification;
 import io.moorage.protocol.DaemonThreads;
-import io.moorage.protocol.Reasons;
 import io.moorage.protocol.TimeScale;
 import io.moorage.protocol.config.ConfigException;
 import java.io.IOException;
@@ -170,7 +169,7 @@ public final class TlsIdentity implements AutoCloseable {
         try {
             reader.read();
         } catch (IOException | GeneralSecurityException | RuntimeException e) {
-            problems.add(files + " in " + directory + " cannot be used: " + Reasons.of(e));
+            problems.add(files + " in " + directory + " cannot be used: " + e);
         }
     }
 
