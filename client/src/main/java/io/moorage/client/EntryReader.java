@@ -15,7 +15,8 @@ public interface EntryReader extends Closeable {
     Entry entry();
 
     /**
-     * Writes the bytes [offset, offset + length) to a stream, with bounded memory and read-ahead.
+     * Writes the bytes [offset, offset + length) to a stream, with bounded memory and read-ahead. A
+     * {@link io.moorage.protocol.bulk.BufferOutputStream} gets them without a copy.
      *
      * @throws MoorageException if no replica can deliver the data
      * @throws IOException only if {@code out} throws it

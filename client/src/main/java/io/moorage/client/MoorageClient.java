@@ -138,6 +138,11 @@ public final class MoorageClient implements AutoCloseable {
         channels.setExtentCache(cache);
     }
 
+    /** Lets reads without a cold extent bypass the cache. For a node on this machine, whose page cache has their bytes. */
+    public void cacheOnlyColdExtents() {
+        channels.cacheOnlyColdExtents();
+    }
+
     public Optional<ExtentCache> extentCache() {
         return channels.extentCache();
     }

@@ -79,6 +79,8 @@ public final class StorageNode implements AutoCloseable {
     /** The {@link ValueCache} takes this fraction of the heap. */
     private static final int VALUE_CACHE_DIVISOR = 32;
 
+    private static final long MAX_IN_PROCESS_VALUE_CACHE_BYTES = 8 << 20;
+
     private final StorageDirectory.Identity identity;
     private final RaftHost raft;
     private final NodeServiceImpl nodeService;
@@ -116,7 +118,7 @@ public final class StorageNode implements AutoCloseable {
                     pool("download", DownloadPool.MAX_DOWNLOADS, 16), () -> hasRoom(space), System::nanoTime);
             ReplicaResources resources = new ReplicaResources(
                     rocks,
-                    new ValueCache(Runtime.getRuntime().maxMemory() / VALUE_CACHE_DIVISOR),
+                    new ValueCache(valueCacheBytes(config)),
                     new ExtentStore.Options(
                             config.extents().directWrites(),
                             config.extents().fileBytes(),
@@ -158,8 +160,9 @@ public final class StorageNode implements AutoCloseable {
             ServerServiceDefinition store = new StoreServiceImpl(raft, space, calls, handlers).bindService();
             bulk.add(ServerInterceptors.intercept(store, authorization));
             boolean isInProcess = config.network().isInProcess();
+            String inProcessAddress = InProcess.HOST + ":" + config.network().servicePort();
             ServerBuilder<?> builder = isInProcess
-                    ? InProcess.server(InProcess.HOST + ":" + config.network().servicePort())
+                    ? InProcess.server(inProcessAddress)
                     : NettyServerBuilder.forAddress(
                                     address(config, config.network().servicePort()), bulk.credentials())
                             .flowControlWindow(1 << 20)
@@ -177,7 +180,9 @@ public final class StorageNode implements AutoCloseable {
                     .start();
             part(server::shutdownNow);
             part(bulk);
-            if (!isInProcess) {
+            if (isInProcess) {
+                bulk.serveInProcess(inProcessAddress);
+            } else {
                 part(metrics.serve(address(config, config.network().metricsPort()), tls));
                 serveHealth(address(config, config.network().healthPort()));
             }
@@ -185,6 +190,12 @@ public final class StorageNode implements AutoCloseable {
             closeParts();
             throw e;
         }
+    }
+
+    /** The heap of a pod was chosen for the node, but that of {@code moorage serve} may be a part of a large machine. */
+    private static long valueCacheBytes(NodeConfig config) {
+        long bytes = Runtime.getRuntime().maxMemory() / VALUE_CACHE_DIVISOR;
+        return config.network().isInProcess() ? Math.min(bytes, MAX_IN_PROCESS_VALUE_CACHE_BYTES) : bytes;
     }
 
     /** A full disk has no room for missing extents. */

@@ -221,7 +221,7 @@ public final class HttpExchange {
      */
     public OutputStream responseStream(long length) throws IOException {
         allowance.beginResponse(length, isGet());
-        return allowance.pace(Listener.responseBody(context));
+        return allowance.pace(ResponseBody.of(context));
     }
 
     /** Applies the rate limits to a response that the handler has left in memory, which Javalin would send at once. */

@@ -3,22 +3,17 @@ package io.moorage.api.http;
 import io.javalin.Javalin;
 import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
-import io.javalin.http.Context;
 import io.javalin.http.servlet.DefaultTasks;
 import io.javalin.util.JavalinException;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.config.IpRange;
 import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.tls.TlsIdentity;
-import java.io.FilterOutputStream;
-import java.io.IOException;
-import java.io.OutputStream;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
-import org.eclipse.jetty.ee10.servlet.HttpOutput;
 import org.eclipse.jetty.ee10.servlet.SessionHandler;
 import org.eclipse.jetty.http.HttpException;
 import org.eclipse.jetty.http.HttpField;
@@ -57,8 +52,7 @@ public final class Listener {
     /** Additional room for a token of 20,000 characters, in Authorization or in the query of an STS request. */
     private static final int MAX_TOKEN_BYTES = 24 * 1024;
 
-    private static final int BUFFER_BYTES = 64 * 1024;
-    private static final int MAX_WRITE_BYTES = 256 * 1024;
+    static final int BUFFER_BYTES = 64 * 1024;
 
     /** Bounds for the size of a pool of platform threads. */
     private static final int MIN_POOL_SIZE = 400;
@@ -69,7 +63,7 @@ public final class Listener {
     /** Before JEP 491 a virtual thread that blocks in a monitor also blocks its carrier thread. */
     private static final int FIRST_JDK_WITH_JEP_491 = 24;
 
-    private static final boolean VIRTUAL_THREADS = Runtime.version().feature() >= FIRST_JDK_WITH_JEP_491;
+    static final boolean VIRTUAL_THREADS = Runtime.version().feature() >= FIRST_JDK_WITH_JEP_491;
 
     /** How many requests may wait for changes at once. Each of them occupies a thread. */
     public static final int MAX_WAITING = VIRTUAL_THREADS ? 4096 : MIN_POOL_SIZE / 3;
@@ -111,27 +105,6 @@ public final class Listener {
             });
             routes.accept(javalin);
         });
-    }
-
-    /**
-     * Returns the body of a response. Jetty cuts arrays into writes of its buffer's size, but sends a ByteBuffer with one system call. That
-     * needs a temporary buffer of the same size for each platform thread, so it is only done with virtual threads.
-     */
-    static OutputStream responseBody(Context context) throws IOException {
-        OutputStream body = context.res().getOutputStream();
-        if (!VIRTUAL_THREADS || !(body instanceof HttpOutput jetty)) {
-            return body;
-        }
-        return new FilterOutputStream(body) {
-            @Override
-            public void write(byte[] source, int offset, int length) throws IOException {
-                if (length > BUFFER_BYTES && length <= MAX_WRITE_BYTES) {
-                    jetty.write(ByteBuffer.wrap(source, offset, length));
-                } else {
-                    jetty.write(source, offset, length);
-                }
-            }
-        };
     }
 
     /** Stops accepting requests, waits up to {@code server.shutdown-seconds} for the running ones, then aborts them. */

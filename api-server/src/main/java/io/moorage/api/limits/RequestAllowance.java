@@ -6,11 +6,12 @@ import io.moorage.api.limits.RateBucket.Owner;
 import io.moorage.api.limits.RateBucket.Unit;
 import io.moorage.api.security.Principal;
 import io.moorage.api.users.Users.User;
+import io.moorage.protocol.bulk.BufferOutputStream;
 import java.io.FilterInputStream;
-import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -228,19 +229,26 @@ public final class RequestAllowance {
 
     /** Returns the body of the response, paced. Follows {@link #beginResponse}. */
     public OutputStream pace(OutputStream body) {
-        return new FilterOutputStream(body) {
+        BufferOutputStream out = BufferOutputStream.of(body);
+        return new BufferOutputStream() {
             @Override
-            public void write(int b) throws IOException {
-                write(new byte[] {(byte) b}, 0, 1);
+            public void flush() throws IOException {
+                out.flush();
             }
 
             @Override
-            public void write(byte[] source, int offset, int length) throws IOException {
-                for (int done = 0; done < length; ) {
-                    int n = await(length - done);
-                    out.write(source, offset + done, n);
+            public void close() throws IOException {
+                try (out) {
+                    out.flush();
+                }
+            }
+
+            @Override
+            public void accept(ByteBuffer bytes) throws IOException {
+                while (bytes.hasRemaining()) {
+                    int n = await(bytes.remaining());
+                    out.accept(take(bytes, n));
                     moved(n);
-                    done += n;
                     if (pacer.isTurnOver()) {
                         // At low rates, filling the buffer would take longer than clients wait.
                         out.flush();

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
  * Builds the configurations of the storage node and the API server. Of four sources, the first that has a key wins: what one process
@@ -57,11 +58,16 @@ final class PartConfigs {
     /** @param config spec.config */
     NodeConfig ofNode(Map<String, String> config) throws ConfigException {
         Map<String, String> defaults = Map.of(
-                "memory.block-cache-bytes", Long.toString(HEAP_BYTES / 16),
-                "memory.write-buffer-bytes", Long.toString(Math.max(4 * MIB, HEAP_BYTES / 8)),
+                // RocksDB never returns these, and the page cache has its files too.
+                "memory.block-cache-bytes",
+                Long.toString(Math.min(16 * MIB, HEAP_BYTES / 16)),
+                "memory.write-buffer-bytes",
+                Long.toString(Math.max(4 * MIB, Math.min(32 * MIB, HEAP_BYTES / 8))),
                 // Ratis keeps the open segment and two more on the heap.
-                "raft.log-segment-bytes", "8MiB",
-                "raft.max-queued-bytes", Long.toString(HEAP_BYTES / 16));
+                "raft.log-segment-bytes",
+                "8MiB",
+                "raft.max-queued-bytes",
+                Long.toString(HEAP_BYTES / 16));
         Map<String, String> dictated = Map.of(
                 "node.name", StorageNodes.node(LocalCluster.NAME, 0),
                 "storage.directory", ServeDirectory.node(settings.directory()).toString(),
@@ -122,6 +128,14 @@ final class PartConfigs {
         // It is in the spec by now, beside the domains of this machine.
         variables.put("MOORAGE_S3_DOMAINS", ofSpec.getOrDefault("s3.domains", ""));
         return ApiConfig.load(null, variables).listeningOn(settings.address().getHostAddress());
+    }
+
+    /** Whether the spec or the environment sets a size of the cache of extents. */
+    boolean namesCache(StorageClusterSpec spec) {
+        Map<String, String> ofSpec = ClusterResources.apiSettings(spec);
+        return Stream.of("cache.memory-size", "cache.disk-size")
+                .anyMatch(key ->
+                        ofSpec.containsKey(key) || settings.environment().containsKey(ConfigSource.variable(key)));
     }
 
     /** Returns the settings as variables of the environment. */

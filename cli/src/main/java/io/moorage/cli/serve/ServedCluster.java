@@ -137,6 +137,7 @@ public final class ServedCluster {
             ServeSummary.print(
                     session, settings, cluster, key, !hadKey && settings.key().isEmpty());
             served.startBackground();
+            HeapTrimmer.start();
             Thread.currentThread().join();
         } catch (IOException | RuntimeException e) {
             if (Disk.isFull(e)) {
@@ -179,6 +180,9 @@ public final class ServedCluster {
             AuditLog.configure(config.audit());
             MoorageClient nodes = new MoorageClient(
                     List.of(InProcess.NODE), config.limits().concurrentUploads(), null, PartConfigs.readPieces());
+            if (!configs.namesCache(configs.spec(stored))) {
+                nodes.cacheOnlyColdExtents();
+            }
             nodes.setClusterKeys(() -> encryptionKeys);
             if (settings.tls()) {
                 awaitOperator();

@@ -1,9 +1,11 @@
 package io.moorage.client.cache;
 
 import io.moorage.client.form.ExtentDecoder;
+import io.moorage.protocol.bulk.BufferOutputStream;
 import io.moorage.protocol.v1.Extent;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -180,7 +182,7 @@ final class CachedRead {
     }
 
     /** Takes the bytes of the claimed pieces, and hands each piece to the cache when it is complete. Closing ends the other claims. */
-    private final class Fill extends OutputStream {
+    private final class Fill extends BufferOutputStream {
         private final List<Piece> claimed = new ArrayList<>();
         private int completed;
         private byte @Nullable [] present;
@@ -193,19 +195,12 @@ final class CachedRead {
         }
 
         @Override
-        public void write(int b) {
-            write(new byte[] {(byte) b}, 0, 1);
-        }
-
-        @Override
-        public void write(byte[] bytes, int offset, int length) {
-            int done = 0;
-            while (done < length) {
+        public void accept(ByteBuffer bytes) {
+            while (bytes.hasRemaining()) {
                 PieceKey key = claimed.get(completed).key();
                 byte[] target = present == null ? new byte[key.length()] : present;
-                int taken = Math.min(length - done, target.length - position);
-                System.arraycopy(bytes, offset + done, target, position, taken);
-                done += taken;
+                int taken = Math.min(bytes.remaining(), target.length - position);
+                bytes.get(target, position, taken);
                 position += taken;
                 present = target;
                 if (position == target.length) {

@@ -32,7 +32,7 @@ public final class BodyBuffer {
     public int fill(int wanted) throws IOException {
         int needed = (int) Math.min(wanted, remaining()) + 1;
         if (!hasEnded && end - start < needed) {
-            byte[] next = bytes.length < needed ? new byte[needed] : bytes;
+            byte[] next = bytes.length < needed ? PieceArrays.borrow(needed) : bytes;
             System.arraycopy(bytes, start, next, 0, end - start);
             bytes = next;
             end -= start;
@@ -75,6 +75,14 @@ public final class BodyBuffer {
     public void consume(int length) {
         start += length;
         consumed += length;
+    }
+
+    /** Drops the available bytes, and lets other bodies use their memory. The caller must not keep {@link #bytes}. */
+    public void release() {
+        PieceArrays.release(bytes);
+        bytes = new byte[0];
+        start = 0;
+        end = 0;
     }
 
     public long consumed() {

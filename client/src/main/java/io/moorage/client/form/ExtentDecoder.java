@@ -6,6 +6,7 @@ import static io.moorage.client.form.FrameCipher.TAG_BYTES;
 import com.google.protobuf.ByteString;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.ExtentForms;
+import io.moorage.protocol.bulk.BufferOutputStream;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
@@ -107,9 +108,9 @@ public final class ExtentDecoder {
     }
 
     /** Takes the stored bytes of all ranges. Buffers one frame. */
-    private static final class Decoding extends OutputStream {
+    private static final class Decoding extends BufferOutputStream {
         private final Iterator<Extent> ranges;
-        private final OutputStream out;
+        private final BufferOutputStream out;
         private final byte[] decrypted = new byte[FRAME_BYTES];
         private final byte[] plain = new byte[FRAME_BYTES];
         private final CRC32C crc = new CRC32C();
@@ -127,21 +128,16 @@ public final class ExtentDecoder {
 
         Decoding(Iterator<Extent> ranges, OutputStream out) {
             this.ranges = ranges;
-            this.out = out;
+            this.out = BufferOutputStream.of(out);
         }
 
         @Override
-        public void write(int b) throws IOException {
-            write(new byte[] {(byte) b}, 0, 1);
-        }
-
-        @Override
-        public void write(byte[] bytes, int offset, int length) throws IOException {
-            for (int done = 0; done < length; ) {
+        public void accept(ByteBuffer bytes) throws IOException {
+            while (bytes.hasRemaining()) {
                 if (left == 0) {
                     beginRange();
                 }
-                done += take(bytes, offset + done, length - done);
+                consume(bytes);
             }
         }
 
@@ -163,16 +159,16 @@ public final class ExtentDecoder {
             unit.clear().limit(isLengthNext ? Integer.BYTES : plainLength() + tagLength());
         }
 
-        private int take(byte[] bytes, int offset, int length) throws IOException {
+        private void consume(ByteBuffer bytes) throws IOException {
             if (!ExtentForms.isEncoded(range)) {
-                int taken = Math.min(left, length);
-                out.write(bytes, offset, taken);
+                int taken = Math.min(left, bytes.remaining());
+                out.accept(take(bytes, taken));
                 left -= taken;
-                return taken;
+                return;
             }
-            int taken = Math.min(unit.remaining(), length);
-            if (unit.put(bytes, offset, taken).hasRemaining()) {
-                return taken;
+            if (unit.put(take(bytes, Math.min(unit.remaining(), bytes.remaining())))
+                    .hasRemaining()) {
+                return;
             }
             if (isLengthNext) {
                 int next = unit.getInt(0);
@@ -184,7 +180,6 @@ public final class ExtentDecoder {
             } else {
                 writeFrame(decodeFrame());
             }
-            return taken;
         }
 
         private byte[] decodeFrame() {

@@ -108,6 +108,12 @@ public final class ExtentEncoder {
         }
     }
 
+    /** Lets other uploads use this encoder's memory. It takes new memory for a further extent. */
+    public void release() {
+        PieceArrays.release(compressed);
+        compressed = new byte[0];
+    }
+
     /** Whether the present extent is compressed; known after its first piece. */
     public boolean isCompressed() {
         return form.getCodec() != Codec.CODEC_NONE;
@@ -131,7 +137,7 @@ public final class ExtentEncoder {
             return frames;
         }
         if (compressed.length < length + FrameCodec.MAX_GROWTH_BYTES) {
-            compressed = new byte[length + FrameCodec.MAX_GROWTH_BYTES];
+            compressed = PieceArrays.borrow(length + FrameCodec.MAX_GROWTH_BYTES);
         }
         List<ByteBuffer> shorter = FrameCodec.compress(policy.getCodec(), policy.getLevel(), frames, compressed);
         int saved = length - shorter.stream().mapToInt(ByteBuffer::remaining).sum();

@@ -38,6 +38,7 @@ public final class NodeChannels implements AutoCloseable {
     private final ColdTier coldTier = new ColdTier();
     private final CallCounts callCounts = new CallCounts();
     private volatile boolean hasFewCalls;
+    private volatile boolean cachesOnlyColdExtents;
     private volatile Supplier<ClusterKeys> clusterKeys = () -> ClusterKeys.NONE;
     private volatile Optional<ExtentCache> extentCache = Optional.empty();
 
@@ -70,7 +71,11 @@ public final class NodeChannels implements AutoCloseable {
 
     /** Returns the connection for extents. @param address host:port */
     public BulkChannel bulk(String address) {
-        return bulk.computeIfAbsent(address, key -> new BulkChannel(open(key), identity));
+        return bulk.computeIfAbsent(
+                address,
+                key -> InProcess.isAddress(key)
+                        ? BulkChannel.inProcess(open(key), key)
+                        : new BulkChannel(open(key), identity));
     }
 
     /** Memory for extents that arrive on the bulk connections. */
@@ -106,6 +111,15 @@ public final class NodeChannels implements AutoCloseable {
     /** @param cache is closed together with this object */
     public void setExtentCache(ExtentCache cache) {
         extentCache = Optional.of(cache);
+    }
+
+    /** See {@link io.moorage.client.MoorageClient#cacheOnlyColdExtents}. */
+    public void cacheOnlyColdExtents() {
+        cachesOnlyColdExtents = true;
+    }
+
+    public boolean cachesOnlyColdExtents() {
+        return cachesOnlyColdExtents;
     }
 
     private ManagedChannel open(String address) {

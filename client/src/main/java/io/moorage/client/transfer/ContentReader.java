@@ -1,6 +1,5 @@
 package io.moorage.client.transfer;
 
-import com.google.common.io.CountingOutputStream;
 import com.google.protobuf.ByteString;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
@@ -76,17 +75,18 @@ public final class ContentReader implements EntryReader {
         if (length == 0) {
             return;
         }
-        CountingOutputStream counted = new CountingOutputStream(out);
+        long done = 0;
         Entry located = entry;
         int attempt = 0;
         while (true) {
-            long before = counted.getCount();
+            InterleavingStream whole = new InterleavingStream(out);
             try {
-                read(located, offset + counted.getCount(), length - counted.getCount(), counted);
+                read(located, offset + done, length - done, whole);
                 return;
             } catch (MoorageException e) {
                 // Offloading a large file moves its extents for hours, so only attempts without progress count.
-                attempt = counted.getCount() > before ? 1 : attempt + 1;
+                attempt = whole.written() > 0 ? 1 : attempt + 1;
+                done += whole.written();
                 Optional<Entry> now = e.code() == ErrorCode.ERROR_CODE_UNAVAILABLE && attempt < MAX_RELOCATIONS
                         ? relocate.get()
                         : Optional.empty();
@@ -98,9 +98,8 @@ public final class ContentReader implements EntryReader {
         }
     }
 
-    private void read(Entry located, long offset, long length, OutputStream out) throws IOException {
+    private void read(Entry located, long offset, long length, InterleavingStream whole) throws IOException {
         List<Extent> ranges = new ArrayList<>();
-        InterleavingStream whole = new InterleavingStream(out);
         long position = 0;
         for (Extent extent : located.getExtentsList()) {
             ByteString bytes = extent.getInline() ? inlineBytes.get(extent) : null;
@@ -116,9 +115,9 @@ public final class ContentReader implements EntryReader {
             }
             position += extent.getLength();
         }
-        OutputStream sink = whole.begin();
+        whole.begin();
         if (!ranges.isEmpty()) {
-            decoder.read(ranges, sink);
+            decoder.read(ranges, whole);
         }
     }
 

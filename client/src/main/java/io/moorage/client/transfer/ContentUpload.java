@@ -160,6 +160,10 @@ public final class ContentUpload implements AutoCloseable {
 
     /** Waits until all extents are durable. Returns when the first one was opened, by the clock of a replica. */
     public long finish() {
+        usualEncoder.release();
+        if (encryptingEncoder != null) {
+            encryptingEncoder.release();
+        }
         endRun();
         uploads.forEach(ExtentUpload::awaitDurable);
         return uploads.stream().mapToLong(ExtentUpload::openedAtMs).min().orElse(Long.MAX_VALUE);

@@ -289,6 +289,7 @@ public final class ContentWriter {
                         : extentBytes(length < 0 ? body.consumed() : length);
                 extents.addExtents(upload.write(body, maxBytes, part.keyName()));
             }
+            body.release();
             stored.content = Content.newBuilder()
                     .setStored(extents.setOpenedAtMs(upload.finish()))
                     .build();

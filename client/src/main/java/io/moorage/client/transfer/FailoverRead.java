@@ -5,13 +5,13 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.rpc.CallFailure;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.protocol.bulk.BulkRead;
+import io.moorage.protocol.stripe.ByteSink;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReadExtentsRequest;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -87,7 +87,7 @@ final class FailoverRead implements PendingRead {
     }
 
     @Override
-    public void transferTo(OutputStream out, byte[] buffer) throws IOException {
+    public void transferTo(ByteSink out) throws IOException {
         while (done < bytes) {
             ByteBuffer part;
             try {
@@ -107,7 +107,7 @@ final class FailoverRead implements PendingRead {
                 throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, e.getMessage());
             }
             done += part.remaining();
-            PendingRead.write(part, out, buffer);
+            out.accept(part);
         }
         call.finish();
     }

@@ -1,8 +1,10 @@
 package io.moorage.client.transfer;
 
 import com.google.protobuf.ByteString;
+import io.moorage.protocol.bulk.BufferOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.NullMarked;
@@ -12,20 +14,26 @@ import org.jspecify.annotations.NullMarked;
  * together, however many holes are between them. List the parts in order, then call {@link #begin}. Not thread-safe.
  */
 @NullMarked
-final class InterleavingStream extends OutputStream {
+final class InterleavingStream extends BufferOutputStream {
 
     private static final byte[] ZEROS = new byte[64 << 10];
 
     /** @param after number of arriving bytes before it */
     private record Insertion(long after, ByteString bytes, int zeros) {}
 
-    private final OutputStream out;
+    private final BufferOutputStream out;
     private final Queue<Insertion> insertions = new ArrayDeque<>();
     private long expected;
     private long arrived;
+    private long inserted;
 
     InterleavingStream(OutputStream out) {
-        this.out = out;
+        this.out = BufferOutputStream.of(out);
+    }
+
+    /** Returns how many bytes the stream below has got. */
+    long written() {
+        return arrived + inserted;
     }
 
     void expect(int length) {
@@ -40,24 +48,17 @@ final class InterleavingStream extends OutputStream {
         insertions.add(new Insertion(expected, ByteString.EMPTY, length));
     }
 
-    /** Writes what comes before the first expected byte. Returns the stream for the expected ones. */
-    OutputStream begin() throws IOException {
+    /** Writes what comes before the first expected byte. */
+    void begin() throws IOException {
         insertDue();
-        return insertions.isEmpty() ? out : this;
     }
 
     @Override
-    public void write(int b) throws IOException {
-        write(new byte[] {(byte) b}, 0, 1);
-    }
-
-    @Override
-    public void write(byte[] bytes, int offset, int length) throws IOException {
-        for (int done = 0; done < length; ) {
+    public void accept(ByteBuffer bytes) throws IOException {
+        while (bytes.hasRemaining()) {
             Insertion next = insertions.peek();
-            int part = next == null ? length - done : (int) Math.min(length - done, next.after - arrived);
-            out.write(bytes, offset + done, part);
-            done += part;
+            int part = next == null ? bytes.remaining() : (int) Math.min(bytes.remaining(), next.after - arrived);
+            out.accept(take(bytes, part));
             arrived += part;
             insertDue();
         }
@@ -67,8 +68,11 @@ final class InterleavingStream extends OutputStream {
         while (!insertions.isEmpty() && insertions.element().after == arrived) {
             Insertion due = insertions.remove();
             due.bytes.writeTo(out);
+            inserted += due.bytes.size();
             for (int left = due.zeros; left > 0; left -= ZEROS.length) {
-                out.write(ZEROS, 0, Math.min(left, ZEROS.length));
+                int length = Math.min(left, ZEROS.length);
+                out.write(ZEROS, 0, length);
+                inserted += length;
             }
         }
     }

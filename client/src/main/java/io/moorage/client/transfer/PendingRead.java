@@ -1,8 +1,7 @@
 package io.moorage.client.transfer;
 
+import io.moorage.protocol.stripe.ByteSink;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.ByteBuffer;
 import org.jspecify.annotations.NullMarked;
 
 /** Stored bytes that a {@link StoredReader} has reserved memory for. For one thread. */
@@ -14,18 +13,9 @@ interface PendingRead {
     /** Requests the bytes. */
     void start();
 
-    /** Writes all the bytes through a buffer, and blocks until they have arrived. */
-    void transferTo(OutputStream out, byte[] buffer) throws IOException;
+    /** Lends all the bytes to a sink, and blocks until they have arrived. */
+    void transferTo(ByteSink out) throws IOException;
 
     /** Stops the calls, and drops what has arrived. */
     void cancel();
-
-    /** Writes the remaining bytes, through a buffer. */
-    static void write(ByteBuffer bytes, OutputStream out, byte[] buffer) throws IOException {
-        while (bytes.hasRemaining()) {
-            int length = Math.min(buffer.length, bytes.remaining());
-            bytes.get(buffer, 0, length);
-            out.write(buffer, 0, length);
-        }
-    }
 }

@@ -10,6 +10,8 @@ import io.moorage.client.rpc.ReadBudget;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.bulk.BufferOutputStream;
+import io.moorage.protocol.stripe.ByteSink;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Member;
@@ -43,9 +45,6 @@ public final class StoredReader implements ExtentDecoder.Source {
 
     private static final int PIECES_PER_COLD_READ = 4;
 
-    /** Size of writes to the reader: few enough bytes to stay in the processor's cache. */
-    private static final int BUFFER_BYTES = 128 << 10;
-
     private final VolumeRef volume;
     private final long minVersion;
     private final GroupDirectory directory;
@@ -68,7 +67,8 @@ public final class StoredReader implements ExtentDecoder.Source {
     /** Like {@link #read}, but through the client's cache if it has one. */
     void readCached(List<Extent> ranges, OutputStream out) throws IOException {
         ExtentCache cache = channels.extentCache().orElse(null);
-        if (cache == null) {
+        if (cache == null
+                || (channels.cachesOnlyColdExtents() && ranges.stream().noneMatch(ColdPlaces::isCold))) {
             read(ranges, out);
             return;
         }
@@ -99,7 +99,7 @@ public final class StoredReader implements ExtentDecoder.Source {
         ReadBudget budget = channels.readBudget();
 
         Deque<PendingRead> reads = new ArrayDeque<>();
-        byte[] buffer = new byte[(int) Math.min(BUFFER_BYTES, rest.remaining())];
+        ByteSink sink = BufferOutputStream.of(out);
         try {
             while (rest.remaining() > 0 || !reads.isEmpty()) {
 
@@ -114,7 +114,7 @@ public final class StoredReader implements ExtentDecoder.Source {
                 while (rest.remaining() > 0 && !rest.isNextCold() && reads.size() < CALLS_AHEAD && budget.takeSpare()) {
                     startRead(rest, reads);
                 }
-                reads.peek().transferTo(out, buffer);
+                reads.peek().transferTo(sink);
                 budget.release(reads.remove().pieces());
             }
         } finally {

@@ -8,6 +8,7 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.stripe.ByteSink;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.stripe.MemberShards;
 import io.moorage.protocol.stripe.StripeRead;
@@ -15,7 +16,6 @@ import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ReadExtentsRequest;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -80,12 +80,12 @@ final class StripedRead implements PendingRead {
     }
 
     @Override
-    public void transferTo(OutputStream out, byte[] buffer) throws IOException {
+    public void transferTo(ByteSink out) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
                 Objects.requireNonNull(read).transferTo(bytes -> {
                     done += bytes.remaining();
-                    PendingRead.write(bytes, out, buffer);
+                    out.accept(bytes);
                 });
                 return;
             } catch (StripeRead.TooFewShardsException e) {

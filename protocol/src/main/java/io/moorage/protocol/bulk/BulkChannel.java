@@ -73,6 +73,9 @@ public final class BulkChannel extends Channel implements AutoCloseable {
     private final @Nullable TlsIdentity identity;
     private final Duration heartbeatPeriod;
 
+    /** Empty unless the node is in this process. */
+    private final String inProcessAddress;
+
     private volatile @Nullable BulkClientConnection connection;
     private volatile long slowUntilNanos = System.nanoTime();
 
@@ -95,9 +98,20 @@ public final class BulkChannel extends Channel implements AutoCloseable {
     }
 
     BulkChannel(ManagedChannel grpc, @Nullable TlsIdentity identity, Duration heartbeatPeriod) {
+        this(grpc, identity, heartbeatPeriod, "");
+    }
+
+    private BulkChannel(
+            ManagedChannel grpc, @Nullable TlsIdentity identity, Duration heartbeatPeriod, String inProcessAddress) {
+        this.inProcessAddress = inProcessAddress;
         this.grpc = grpc;
         this.identity = identity;
         this.heartbeatPeriod = heartbeatPeriod;
+    }
+
+    /** Returns a channel to a node in this process, which lends buffers instead of sending them. */
+    public static BulkChannel inProcess(ManagedChannel grpc, String address) {
+        return new BulkChannel(grpc, null, BulkConnection.HEARTBEAT_PERIOD, address);
     }
 
     /** Whether the next call would use a bulk connection. */
@@ -134,6 +148,11 @@ public final class BulkChannel extends Channel implements AutoCloseable {
     /** A call with a deadline goes over HTTP/2, which transmits it. */
     @Override
     public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
+        ClientCall<Q, R> inProcess =
+                options.getDeadline() == null ? BulkServer.newInProcessCall(inProcessAddress, method) : null;
+        if (inProcess != null) {
+            return inProcess;
+        }
         BulkClientConnection present = connection;
         if (present != null
                 && present.acceptsCalls()

@@ -2,6 +2,7 @@ package io.moorage.protocol.bulk;
 
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
@@ -43,6 +44,10 @@ public final class BulkRead implements AutoCloseable {
     }
 
     private final BlockingQueue<Part> parts = new LinkedBlockingQueue<>();
+
+    /** Whether the buffers are the very ones in which the node has verified the bytes. */
+    private final boolean isLentByNode;
+
     private volatile @Nullable ClientCallStreamObserver<ReadExtentsRequest> call;
     private volatile @Nullable Throwable error;
     private volatile boolean isComplete;
@@ -52,8 +57,10 @@ public final class BulkRead implements AutoCloseable {
     private ByteBuf current = Unpooled.EMPTY_BUFFER;
 
     public BulkRead(Channel channel, ReadExtentsRequest request) {
-        ClientCalls.asyncServerStreamingCall(
-                channel.newCall(BulkMethods.READ, CallOptions.DEFAULT), request, new Receiver());
+        ClientCall<ReadExtentsRequest, BulkMessage<ReadExtentsResponse>> opened =
+                channel.newCall(BulkMethods.READ, CallOptions.DEFAULT);
+        isLentByNode = opened instanceof InProcessCall;
+        ClientCalls.asyncServerStreamingCall(opened, request, new Receiver());
     }
 
     /** Whether all bytes have arrived. */
@@ -79,7 +86,7 @@ public final class BulkRead implements AutoCloseable {
                 throw new Failure(cause == null ? "the stream ended early" : Reasons.of(cause), cause);
             }
             current = part.data;
-            if (Crc32c.of(current.nioBuffer()) != part.crc32c) {
+            if (!isLentByNode && Crc32c.of(current.nioBuffer()) != part.crc32c) {
                 current.skipBytes(current.readableBytes());
                 throw new Failure("the data arrived damaged", null);
             }

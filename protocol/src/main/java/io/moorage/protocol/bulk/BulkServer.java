@@ -1,7 +1,9 @@
 package io.moorage.protocol.bulk;
 
+import io.grpc.ClientCall;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerCallHandler;
@@ -14,6 +16,7 @@ import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -28,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 public final class BulkServer implements AutoCloseable {
 
     private static final Metadata.Key<String> OFFER = Metadata.Key.of("moorage-bulk", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** The servers that take calls of this process, by their addresses. */
+    private static final Map<String, BulkServer> IN_PROCESS = new ConcurrentHashMap<>();
 
     private final Map<String, ServerMethodDefinition<?, ?>> methods = new ConcurrentHashMap<>();
     private final ServerCallExecutorSupplier executors;
@@ -85,6 +91,23 @@ public final class BulkServer implements AutoCloseable {
         return BulkConnection.PREFACE.toStringUtf8().equals(headers.get(OFFER));
     }
 
+    /** Takes the reads and writes of extents that this process sends to an {@link io.moorage.protocol.InProcess} address, until it stops. */
+    public void serveInProcess(String address) {
+        IN_PROCESS.put(address, this);
+    }
+
+    /** Returns null unless a server of this process has the address, and the method carries extents. */
+    @SuppressWarnings("unchecked")
+    static <Q, R> @Nullable ClientCall<Q, R> newInProcessCall(String address, MethodDescriptor<Q, R> method) {
+        BulkServer server = IN_PROCESS.get(address);
+        if (server == null || !(method.equals(BulkMethods.READ) || method.equals(BulkMethods.WRITE))) {
+            return null;
+        }
+        return new InProcessCall<>(
+                (ServerMethodDefinition<Q, R>) Objects.requireNonNull(server.methods.get(method.getFullMethodName())),
+                server.executors);
+    }
+
     /** Returns credentials for a NettyServerBuilder that pass bulk connections to this server. */
     public ServerCredentials credentials() {
         return ProtocolSwitch.credentials(tls, this::accept);
@@ -103,6 +126,7 @@ public final class BulkServer implements AutoCloseable {
     /** Refuses new connections, and lets the others close when their calls have ended. */
     public void shutdown() {
         isStopping = true;
+        IN_PROCESS.values().remove(this);
         connections.forEach(BulkServerConnection::goAway);
     }
 
@@ -117,6 +141,7 @@ public final class BulkServer implements AutoCloseable {
     @Override
     public void close() {
         isStopping = true;
+        IN_PROCESS.values().remove(this);
         connections.forEach(BulkServerConnection::close);
     }
 }

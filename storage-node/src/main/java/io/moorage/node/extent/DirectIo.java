@@ -64,6 +64,13 @@ final class DirectIo {
                 .slice();
     }
 
+    /** Whether the remaining bytes can be written from where they are. */
+    static boolean isWholePages(ByteBuffer bytes) {
+        return bytes.isDirect()
+                && bytes.alignmentOffset(bytes.position(), PAGE_BYTES) == 0
+                && bytes.remaining() % PAGE_BYTES == 0;
+    }
+
     static long roundUp(long bytes) {
         return (bytes + PAGE_BYTES - 1) / PAGE_BYTES * PAGE_BYTES;
     }

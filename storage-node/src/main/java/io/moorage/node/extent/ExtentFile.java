@@ -96,7 +96,7 @@ final class ExtentFile {
         return offset;
     }
 
-    /** Writes whole pages from the memory of a {@link DirectIo.PageBuffer}. */
+    /** Writes whole pages from aligned memory. */
     void writePages(ByteBuffer bytes, long offset) throws IOException {
         writeFully(pages, bytes, offset);
     }

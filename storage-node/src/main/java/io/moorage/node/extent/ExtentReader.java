@@ -18,11 +18,11 @@ public final class ExtentReader {
         void accept(ByteBuf bytes, int crc32c) throws IOException;
     }
 
-    /** Fits into the cache of a processor together with its encrypted form. */
-    private static final int CHUNK_BYTES = 4 * ExtentFormat.BLOCK_BYTES;
+    /** Fits into the cache of a processor. Each chunk costs some system calls and wakes a thread. */
+    private static final int CHUNK_BYTES = 8 * ExtentFormat.BLOCK_BYTES;
 
     /** The kernel does not read ahead for direct I/O. */
-    private static final int DIRECT_CHUNK_BYTES = 4 * CHUNK_BYTES;
+    private static final int DIRECT_CHUNK_BYTES = 2 * CHUNK_BYTES;
 
     private final FileChannel channel;
     private final ExtentKey key;

@@ -49,7 +49,14 @@ public final class ExtentWriter {
      */
     public void write(List<ByteBuffer> data, int[] expectedCrcs) throws ExtentException {
         try {
-            rest = append(data, expectedCrcs).writeWholePages(file);
+            if (rest.length == 0 && data.size() == 1 && DirectIo.isWholePages(data.get(0))) {
+                long position = offset + ExtentFormat.DATA_OFFSET + length;
+                checkShape(data.get(0).remaining(), expectedCrcs);
+                verify(data.get(0).slice(), expectedCrcs);
+                file.writePages(data.get(0).slice(), position);
+            } else {
+                rest = append(data, expectedCrcs).writeWholePages(file);
+            }
         } catch (IOException e) {
             abort();
             throw store.writeFailed(e);
@@ -123,19 +130,24 @@ public final class ExtentWriter {
         int bytes = data.stream().mapToInt(ByteBuffer::remaining).sum();
         checkShape(bytes, expectedCrcs);
         DirectIo.PageBuffer buffer = buffer();
-        ByteBuffer copy = buffer.append(data);
+        verify(buffer.append(data), expectedCrcs);
+        return buffer;
+    }
+
+    /** Checks the next data, which begins at index 0, and counts it. */
+    private void verify(ByteBuffer data, int[] expectedCrcs) throws ExtentException {
+        int bytes = data.remaining();
         int block = length / ExtentFormat.BLOCK_BYTES;
         for (int i = 0; i < expectedCrcs.length; i++) {
             int from = i * ExtentFormat.BLOCK_BYTES;
             int size = Math.min(ExtentFormat.BLOCK_BYTES, bytes - from);
-            if (Crc32c.of(copy.slice(from, size)) != expectedCrcs[i]) {
+            if (Crc32c.of(data.slice(from, size)) != expectedCrcs[i]) {
                 throw invalid("block " + (block + i) + " arrived with another checksum than it was sent with");
             }
             blockCrcs[block + i] = expectedCrcs[i];
             dataCrc.append(expectedCrcs[i], size);
         }
         length += bytes;
-        return buffer;
     }
 
     private void checkShape(int bytes, int[] expectedCrcs) throws ExtentException {

@@ -5,7 +5,6 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.security.MessageDigest;
 import java.util.List;
 import java.util.zip.Checksum;
 
@@ -18,18 +17,7 @@ public interface RunningChecksum {
 
     /** @param digest name of a digest of the JDK */
     static RunningChecksum of(String digest) {
-        MessageDigest running = BulkCrypto.digest(digest);
-        return new RunningChecksum() {
-            @Override
-            public void update(byte[] bytes, int offset, int length) {
-                running.update(bytes, offset, length);
-            }
-
-            @Override
-            public byte[] value() {
-                return running.digest();
-            }
-        };
+        return new BackgroundDigest(BulkCrypto.digest(digest));
     }
 
     /** @param length of the value in bytes */

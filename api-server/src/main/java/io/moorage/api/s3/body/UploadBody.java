@@ -214,8 +214,8 @@ public final class UploadBody extends BulkInputStream {
         if (digests != null) {
             return -1;
         }
-        int got = in.read(bytes, offset, n);
-        if (got < 0) {
+        int got = in.readNBytes(bytes, offset, Math.min(n, BackgroundDigest.TASK_BYTES));
+        if (got == 0) {
             verify();
             return -1;
         }

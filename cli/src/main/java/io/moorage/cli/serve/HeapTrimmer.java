@@ -1,0 +1,75 @@
+package io.moorage.cli.serve;
+
+import io.moorage.protocol.DaemonThreads;
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Keeps the heap as large as its live objects need, whatever its maximum is. The serial collector of JDK 25 lets the old generation grow
+ * to that maximum before it collects it, and shrinks the heap only then. So this class asks for a full collection when the heap has
+ * outgrown the last one by half, and once when the process has become idle. For one thread.
+ */
+final class HeapTrimmer {
+    /** A smaller heap is not worth a pause of a tenth of a second. */
+    static final long MIN_TRIMMED_BYTES = 192L << 20;
+
+    static final int STEPS_PER_PERIOD = 30;
+
+    /** 3% of a core in a period. The periodic jobs need less than 1%. */
+    private static final Duration MAX_IDLE_CPU = Duration.ofMillis(30L * STEPS_PER_PERIOD);
+
+    private final LongSupplier heapBytes;
+    private final Supplier<Duration> cpuTime;
+    private final Runnable collector;
+    private long allowedBytes;
+    private int steps;
+    private Duration cpuBeforePeriod;
+    private boolean hasWorked;
+
+    HeapTrimmer(LongSupplier heapBytes, Supplier<Duration> cpuTime, Runnable collector) {
+        this.heapBytes = heapBytes;
+        this.cpuTime = cpuTime;
+        this.collector = collector;
+        this.allowedBytes = allowance(heapBytes.getAsLong());
+        this.cpuBeforePeriod = cpuTime.get();
+    }
+
+    static void start() {
+        HeapTrimmer trimmer = new HeapTrimmer(
+                Runtime.getRuntime()::totalMemory,
+                () -> ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO),
+                System::gc);
+        Future<?> unused = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("heap-trimmer"))
+                .scheduleWithFixedDelay(trimmer::step, 1, 1, TimeUnit.SECONDS);
+    }
+
+    /** To be called every second. */
+    void step() {
+        if (heapBytes.getAsLong() > allowedBytes) {
+            collect();
+        }
+        if (++steps == STEPS_PER_PERIOD) {
+            steps = 0;
+            boolean isIdle = cpuTime.get().minus(cpuBeforePeriod).compareTo(MAX_IDLE_CPU) < 0;
+            if (isIdle && hasWorked) {
+                collect();
+            }
+            hasWorked = !isIdle;
+            // After the collection, which is no work that calls for another one.
+            cpuBeforePeriod = cpuTime.get();
+        }
+    }
+
+    private void collect() {
+        collector.run();
+        allowedBytes = allowance(heapBytes.getAsLong());
+    }
+
+    private static long allowance(long bytes) {
+        return Math.max(MIN_TRIMMED_BYTES, bytes + bytes / 2);
+    }
+}
