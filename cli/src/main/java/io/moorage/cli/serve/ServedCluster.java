@@ -142,6 +142,7 @@ public final class ServedCluster {
             ServeSummary.print(
                     session, settings, cluster, key, !hadKey && settings.key().isEmpty());
             served.startBackground();
+            HeapTrimmer.start();
             Thread.currentThread().join();
         } catch (IOException | RuntimeException e) {
             if (Disk.isFull(e)) {
@@ -185,6 +186,9 @@ public final class ServedCluster {
             MoorageClient nodes = new MoorageClient(
                     List.of(InProcess.NODE), config.limits().concurrentUploads(), null, PartConfigs.readPieces());
             nodes.setClusterKeys(this::encryptionKeys);
+            if (!configs.namesCache(configs.spec(stored))) {
+                nodes.cacheOnlyColdExtents();
+            }
             if (settings.tls()) {
                 awaitOperator();
             }
