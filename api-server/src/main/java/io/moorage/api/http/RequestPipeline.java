@@ -59,7 +59,7 @@ public final class RequestPipeline {
      * to the error document: boto3, for one, checks it against the object's checksum.
      */
     private static final Pattern HEADERS_OF_EXCHANGE = Pattern.compile(
-            "date|connection|vary|set-cookie|x-request-id|x-amz-request-id|x-amz-id-2|x-amzn-requestid|x-amz-bucket-region"
+            "date|connection|vary|set-cookie|x-moorage-answer|x-request-id|x-amz-request-id|x-amz-id-2|x-amzn-requestid|x-amz-bucket-region"
                     + "|access-control-.*|cross-origin-.*|content-security-policy|x-content-type-options|referrer-policy",
             Pattern.CASE_INSENSITIVE);
 

@@ -8,7 +8,6 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import io.moorage.api.http.Listener;
 import io.moorage.protocol.Reasons;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
