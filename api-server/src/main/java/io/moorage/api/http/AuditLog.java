@@ -6,8 +6,9 @@ import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.OutputStreamAppender;
-import ch.qos.logback.core.rolling.FixedWindowRollingPolicy;
 import ch.qos.logback.core.rolling.RollingFileAppender;
+import ch.qos.logback.core.rolling.RollingPolicyBase;
+import ch.qos.logback.core.rolling.RolloverFailure;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.util.FileSize;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
@@ -15,6 +16,10 @@ import io.javalin.http.Context;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Principal;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,12 +98,7 @@ public final class AuditLog {
     private static OutputStreamAppender<ILoggingEvent> rollingFile(String file, LoggerContext context) {
         RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
         appender.setFile(file);
-        FixedWindowRollingPolicy files = new FixedWindowRollingPolicy();
-        files.setContext(context);
-        files.setParent(appender);
-        files.setFileNamePattern(file.replace("%", "\\%") + ".%i");
-        files.setMinIndex(1);
-        files.setMaxIndex(KEPT_FILES);
+        NumberedFiles files = new NumberedFiles(file);
         files.start();
         SizeBasedTriggeringPolicy<ILoggingEvent> size = new SizeBasedTriggeringPolicy<>();
         size.setMaxFileSize(FileSize.valueOf("100MB"));
@@ -241,5 +241,33 @@ public final class AuditLog {
             }
         }
         return path;
+    }
+
+    /** Renames FILE to FILE.1, that one to FILE.2, and so on. Logback's own policies read a % in the path as a pattern. */
+    private static final class NumberedFiles extends RollingPolicyBase {
+        private final String file;
+
+        NumberedFiles(String file) {
+            this.file = file;
+        }
+
+        @Override
+        public String getActiveFileName() {
+            return file;
+        }
+
+        @Override
+        public void rollover() {
+            try {
+                for (int number = KEPT_FILES; number > 0; number--) {
+                    Path newer = Path.of(number == 1 ? file : file + "." + (number - 1));
+                    if (Files.exists(newer)) {
+                        Files.move(newer, Path.of(file + "." + number), StandardCopyOption.REPLACE_EXISTING);
+                    }
+                }
+            } catch (IOException e) {
+                throw new RolloverFailure("cannot rename " + file, e);
+            }
+        }
     }
 }
