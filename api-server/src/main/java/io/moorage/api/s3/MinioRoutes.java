@@ -42,7 +42,7 @@ final class MinioRoutes {
 
     static boolean isProbe(Context context) {
         return PROBES.contains(context.path())
-                && (context.method() == HandlerType.GET || context.method() == HandlerType.HEAD)
+                && (context.method().equals(HandlerType.GET) || context.method().equals(HandlerType.HEAD))
                 && context.header("Authorization") == null
                 && !Objects.requireNonNullElse(context.queryString(), "").contains("Signature=");
     }
