@@ -92,6 +92,7 @@ def parse_options() -> argparse.Namespace:
     add("--seconds", type=number(float, 0.1, 600), default=2, help="length of a turn (default: %(default)s)")
     add("--turns", type=number(int, 1, 100), default=3, help="warm turns of each row (default: %(default)s)")
     add("--warmup", type=number(float, 0, 3600), default=120, help="seconds for each Moorage (default: %(default)s)")
+    add("--idle", type=number(float, 0, 3600), default=0, help="seconds until the memory is measured once more")
     add("--small-set", type=size, default="32MiB", help="working set that fits in caches (default: %(default)s)")
     add("--large-set", type=size, default="1GiB", help="working set that does not (default: %(default)s)")
     add("--turn-bytes", type=size, default="128MiB", help="a turn writes at most this (default: %(default)s)")
@@ -102,13 +103,13 @@ def parse_options() -> argparse.Namespace:
     add("--nodes", type=number(int, 3, 20), default=3, help="storage nodes of Moorage (default: %(default)s)")
     add("--by-process", action="store_true", help="also print the CPU time of each process")
     add("--directory", type=Path, metavar="DIR", help="holds the data during the run (default: the temporary one)")
-    add("--port-base", type=number(int, 1024, 32000), default=26000, help="first of 700 ports (default: %(default)s)")
+    add("--port-base", type=number(int, 1024, 32000), default=26000, help="100 for each store (default: %(default)s)")
     options = parser.parse_args()
     if options.other_env and not options.other:
         options.other = options.moorage
     options.stores = options.stores or (["moorage"] if options.other else CLUSTERS)
-    if "moorage" not in options.stores and (options.other or (options.env and "serve" not in options.stores)):
-        parser.error("--other and --other-env need moorage in --stores, and --env needs moorage or serve")
+    if (options.other or options.env) and not {"moorage", "serve"} & set(options.stores):
+        parser.error("--other, --other-env and --env need moorage or serve in --stores")
     if options.directory and not options.directory.is_dir():
         parser.error(f"--directory: '{options.directory}' is not a directory; create it first")
     return options
@@ -122,10 +123,13 @@ def choose_stores(options: argparse.Namespace, plan: Plan, work: Path) -> list[S
 
     if "moorage" in options.stores:
         stores.append(Moorage(*place(), "Moorage", options.moorage, options.nodes, dict(options.env)))
-    if options.other:
+    if "moorage" in options.stores and options.other:
         stores.append(Moorage(*place(), "other Moorage", options.other, options.nodes, dict(options.other_env)))
     if "serve" in options.stores:
         stores.append(Serve(*place(), options.moorage, dict(options.env), options.cgroup))
+    if "serve" in options.stores and options.other:
+        stores.append(Serve(*place(), options.other, dict(options.other_env)))
+        stores[-1].name = "other serve"
     for name in options.stores:
         if name in PEERS:
             stores.append(PEERS[name](*place(), options.tools))
@@ -164,7 +168,7 @@ def stop(stores: list[Store]) -> None:
 def compare(options: argparse.Namespace, work: Path) -> int:
     rows = [row for row in ROWS if row.name in options.rows]
     amounts = Amounts(options.small_set, options.large_set, options.turn_bytes)
-    plan = Plan(rows, amounts, options.phases, options.seconds, options.turns, options.warmup)
+    plan = Plan(rows, amounts, options.phases, options.seconds, options.turns, options.warmup, options.idle)
     stores = choose_stores(options, plan, work)
     run = Run(plan, stores, find_program("wrk", options.tools))
     require_room(plan, stores, work)

@@ -2,13 +2,15 @@
 
 import base64
 import grp
+import http.client
 import json
 import os
 import pwd
 import secrets
+import ssl
 from pathlib import Path
 
-from .request import HOST, REGION, Request
+from .request import HOST, REGION, TIMEOUT_SECONDS, Request
 from .rows import Api, Operation, Row
 from .store import BUCKET, S3Store, Store, find_program
 
@@ -50,9 +52,9 @@ class SeaweedFs(Peer, S3Store):
             (self.directory / f"volume{i}").mkdir()
             self._spawn("volume", 10 + i, ip, master, f"-dir=volume{i}", "-max=40")
         self._spawn("filer", 1, ip, master, "-defaultReplicaPlacement=002", "-localSocket=filer.sock")
-        self.retry(Request(self.port + 1, "GET", "/").send)
+        self.retry(lambda: self._ask(1, "/"))
         # A new master waits some seconds before it completes volumes, and fails concurrent puts meanwhile.
-        self.retry(Request(self.port, "GET", f"/vol/grow?collection={BUCKET}&count=3").send)
+        self.retry(lambda: self._ask(0, f"/vol/grow?collection={BUCKET}&count=3"))
         filer = f"-filer={self.address(1)}.{self.port + 51}"
         self._spawn("s3", 2, filer, "-config=s3.json", "-port.iceberg=0", "-localSocket=s3.sock")
         self.connect(self.port + 2, access_key, secret_key, create_bucket=True)
@@ -60,6 +62,51 @@ class SeaweedFs(Peer, S3Store):
     def _spawn(self, role: str, offset: int, *options: str) -> None:
         ports = (f"-ip.bind={HOST}", f"-port={self.port + offset}", f"-port.grpc={self.port + 50 + offset}")
         self.spawn(f"{role}-{offset}", self.program, "-logtostderr", role, *ports, *options)
+
+    def _ask(self, offset: int, target: str) -> None:
+        """Sends a GET to the master or the filer. Raises OSError unless it succeeds."""
+        Request(self.port + offset, "GET", target).send()
+
+
+class SeaweedFsWithTls(SeaweedFs):
+    name = "SeaweedFS with TLS"
+    durability = SeaweedFs.durability.replace("without TLS", "with TLS between them")
+
+    def __init__(self, directory: Path, port: int, tools: Path | None) -> None:
+        super().__init__(directory, port, tools)
+        self._openssl = find_program("openssl", tools)
+        self._certificate = directory / "tls.crt"
+        self._key = directory / "tls.key"
+
+    def start(self) -> None:
+        options = ["-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
+        names = ["-subj", "/CN=bench", "-addext", f"subjectAltName=IP:{HOST}"]
+        self.run(self._openssl, "req", *options, *names, "-keyout", str(self._key), "-out", str(self._certificate))
+        authority = f'ca = "{self._certificate}"\n'
+        identity = f'cert = "{self._certificate}"\nkey = "{self._key}"\n'
+        servers = ("master", "volume", "filer")
+        sections = [f"[grpc]\n{authority}", f"[https.client]\nenabled = true\n{identity}{authority}"]
+        sections += [f"[grpc.{role}]\n{identity}" for role in (*servers, "s3", "client")]
+        sections += [f"[https.{role}]\n{identity}{authority}" for role in servers]
+        # Each process reads this file from its working directory.
+        (self.directory / "security.toml").write_text("".join(sections))
+        super().start()
+        # The volume servers have the bytes. This fails if they have ignored the file.
+        self._ask(10, "/status")
+
+    def _ask(self, offset: int, target: str) -> None:
+        trust = ssl.create_default_context(cafile=self._certificate)
+        trust.load_cert_chain(self._certificate, self._key)
+        connection = http.client.HTTPSConnection(HOST, self.port + offset, timeout=TIMEOUT_SECONDS, context=trust)
+        try:
+            connection.request("GET", target)
+            status = connection.getresponse().status
+        except http.client.HTTPException as error:
+            raise OSError(f"the answer is not HTTP: {error}") from error
+        finally:
+            connection.close()
+        if status != 200:
+            raise OSError(f"HTTP {status} for {target}")
 
 
 class Minio(Peer, S3Store):
@@ -236,4 +283,11 @@ class Nginx(Peer):
         return Request(self.port, "GET", f"/{key}")
 
 
-PEERS: dict[str, type[Peer]] = {"seaweedfs": SeaweedFs, "minio": Minio, "garage": Garage, "etcd": Etcd, "nginx": Nginx}
+PEERS: dict[str, type[Peer]] = {
+    "seaweedfs": SeaweedFs,
+    "seaweedfs-tls": SeaweedFsWithTls,
+    "minio": Minio,
+    "garage": Garage,
+    "etcd": Etcd,
+    "nginx": Nginx,
+}

@@ -28,9 +28,10 @@ class Report:
     def markdown(self, by_process: bool) -> str:
         first, *others = (store.name for store in self._stores)
         cores, plan = len(os.sched_getaffinity(0)), self._plan
+        memories = ["memory then", "after the rows", *([f"{plan.idle_seconds:g} s later"] if plan.idle_seconds else [])]
         parts = [
             f"{cores} cores; turns of {plan.seconds:g} s. Cold is the first turn; warm is the median of {plan.turns}.",
-            _table(["store", "version", "ready after", "memory then", "what it does"], self._descriptions()),
+            _table(["store", "version", "ready after", *memories, "what it does"], self._descriptions()),
         ]
         if others:
             parts += [
@@ -48,8 +49,11 @@ class Report:
 
     def _descriptions(self) -> Iterator[list[str]]:
         for store, start in self._results.starts.items():
-            memory = size_text(start.resident_bytes)
-            yield [store.name, start.version, f"{start.seconds:.1f} s", memory, store.durability]
+            sizes = [start.resident_bytes, self._results.bytes_after_rows.get(store)]
+            if self._plan.idle_seconds:
+                sizes.append(self._results.bytes_after_idle.get(store))
+            memories = [size_text(size) if size else "" for size in sizes]
+            yield [store.name, start.version, f"{start.seconds:.1f} s", *memories, store.durability]
 
     def _lines(self) -> Iterator[tuple[Row, list[str], list[list[Turn]]]]:
         """Yields each row in each phase, with the cells that name them and the turns of each store."""

@@ -1,4 +1,4 @@
-"""The course of a run: start, cold round, working sets, warm-up, warm rounds."""
+"""The course of a run: start, cold round, working sets, warm-up, warm rounds, idle time."""
 
 import math
 import os
@@ -28,6 +28,7 @@ class Plan:
     seconds: float
     turns: int
     warmup_seconds: float
+    idle_seconds: float = 0
 
     def warmup_rounds(self, store: Store) -> int:
         if WARM not in self.phases or not store.needs_warmup:
@@ -55,6 +56,8 @@ class Start:
 class Results:
     starts: dict[Store, Start] = field(default_factory=dict)
     turns: dict[tuple[str, Row, Store], list[Turn]] = field(default_factory=lambda: defaultdict(list))
+    bytes_after_rows: dict[Store, int] = field(default_factory=dict)
+    bytes_after_idle: dict[Store, int] = field(default_factory=dict)
     failures: list[str] = field(default_factory=list)
 
 
@@ -82,8 +85,15 @@ class Run:
         if WARM in plan.phases:
             for number in range(max(map(plan.warmup_rounds, self._stores))):
                 self._round(WARMUP, number, plan.rows, [store for store in self._stores if store.needs_warmup])
-            for number in range(plan.turns):
-                self._round(WARM, number, plan.rows, self._stores)
+            # The first turn after another row is the slowest. With a row's rounds in succession, the median drops it.
+            for row in plan.rows:
+                for number in range(plan.turns):
+                    self._round(WARM, number, [row], self._stores)
+        self.results.bytes_after_rows = {store: store.resident_bytes() for store in self._stores}
+        if plan.idle_seconds:
+            self._say(f"the rows have ended; idle for {plan.idle_seconds:g} s")
+            time.sleep(plan.idle_seconds)
+            self.results.bytes_after_idle = {store: store.resident_bytes() for store in self._stores}
 
     def _start(self, store: Store) -> None:
         self._say(f"starting {store.name}")
@@ -101,9 +111,10 @@ class Run:
             if row.operation is not Operation.PUT:
                 for store in able:
                     self._fill(store, row)
-            # No store is always the first.
-            first = number % len(able) if able else 0
-            for store in able[first:] + able[:first]:
+            # Another store begins each row, and each round reverses the order.
+            first = self._plan.rows.index(row) % len(able) if able else 0
+            order = able[first:] + able[:first]
+            for store in reversed(order) if number % 2 else order:
                 if row.operation is Operation.PUT:
                     turn = self._write(store, row, row.entries(self._plan.amounts), self._plan.seconds)
                 else:

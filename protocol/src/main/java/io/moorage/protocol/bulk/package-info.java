@@ -4,7 +4,8 @@
  * {@link io.moorage.protocol.bulk.BulkServer}. The package knows nothing of groups, volumes or disks.
  *
  * <p>Callers and handlers use gRPC's interfaces, and do not know which transport carries a call. They must use asynchronous stubs, callers with
- * automatic flow control, and send only while the call is ready. Request headers and deadlines are not transmitted.
+ * automatic flow control, and send only while the call is ready. Request headers and deadlines are not transmitted. Reads and writes
+ * of a node in the same process need no connection: see {@code InProcessCall}.
  *
  * <h2>Protocol</h2>
  *
@@ -18,6 +19,7 @@
  * <h2>Ownership of buffers</h2>
  *
  * A method that gets a message or a frame borrows its data until it returns. To keep the data for longer, it retains the buffer and
- * releases it later. The code that has allocated a buffer releases it, and does not change it after passing it on.
+ * releases it later. The code that has allocated a buffer releases it, and does not change it after passing it on. A
+ * {@link io.moorage.protocol.bulk.BufferOutputStream} borrows in the same way, and cannot retain.
  */
 package io.moorage.protocol.bulk;

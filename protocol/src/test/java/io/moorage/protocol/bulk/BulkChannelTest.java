@@ -24,6 +24,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.moorage.protocol.InProcess;
 import io.moorage.protocol.v1.AnswerBatch;
 import io.moorage.protocol.v1.BulkFrameType;
 import io.moorage.protocol.v1.Call;
@@ -87,6 +88,7 @@ class BulkChannelTest {
     private volatile CountDownLatch disk = new CountDownLatch(0);
 
     private final AtomicInteger cancelledUploads = new AtomicInteger();
+    private final AtomicInteger arrivedChunks = new AtomicInteger();
 
     /** The buffers that the tests have sent. They keep one reference to each. */
     private final List<ByteBuf> buffers = new CopyOnWriteArrayList<>();
@@ -123,6 +125,41 @@ class BulkChannelTest {
         assertThat(refusal).hasMessage("NOT_FOUND: no chunks");
         assertThat(refusal.getTrailers().get(DETAIL)).containsExactly(7);
         assertThat(channel.hasBulkConnection()).isEqualTo(isOffered);
+    }
+
+    @Test
+    void callsWithinTheProcessLendTheirBuffersWithinAWindow() throws Exception {
+        startInProcess();
+        disk = new CountDownLatch(1);
+        Upload upload = new Upload();
+        upload.send();
+        upload.send();
+
+        assertThat(upload.call.isReady()).isFalse();
+        assertThat(buffers).allMatch(buffer -> buffer.refCnt() == 2);
+        assertThat(download(3)).isEqualTo(Bytes.concat(CHUNK, CHUNK, CHUNK));
+        assertThat(catchThrowable(() -> download(0))).cause().hasMessage("NOT_FOUND: no chunks");
+        disk.countDown();
+        upload.send();
+        assertThat(upload.finish()).isEqualTo(3);
+    }
+
+    @Test
+    void aCancelledCallWithinTheProcessKeepsItsBuffersUntilTheHandlerHasReturned() throws Exception {
+        startInProcess();
+        disk = new CountDownLatch(1);
+        Upload upload = new Upload();
+        upload.send();
+        upload.send();
+        eventually(() -> arrivedChunks.get() == 1);
+
+        upload.call.cancel("the client has left", null);
+
+        assertThat(catchThrowable(upload::result)).cause().hasMessage("CANCELLED: the client has left");
+        assertThat(buffers.get(0).refCnt()).isEqualTo(2);
+        disk.countDown();
+        eventually(() -> cancelledUploads.get() == 1);
+        assertThat(arrivedChunks).hasValue(1);
     }
 
     @Test
@@ -331,6 +368,14 @@ class BulkChannelTest {
         }
     }
 
+    private void startInProcess() throws Exception {
+        start(false, BulkConnection.HEARTBEAT_PERIOD);
+        channel.close();
+        String address = InProcess.HOST + ":" + server.getPort();
+        bulk.serveInProcess(address);
+        channel = BulkChannel.inProcess(grpcChannel(), address);
+    }
+
     private ManagedChannel grpcChannel() {
         return NettyChannelBuilder.forAddress("127.0.0.1", server.getPort())
                 .usePlaintext()
@@ -378,6 +423,7 @@ class BulkChannelTest {
 
             @Override
             public void onNext(BulkMessage<WriteExtentRequest> request) {
+                arrivedChunks.incrementAndGet();
                 Uninterruptibles.awaitUninterruptibly(disk);
                 if (request.data().nioBuffer().equals(ByteBuffer.wrap(CHUNK))
                         && request.fields().getBlockCrc32C(0) == 9) {

@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.protocol.Crc32c;
+import io.moorage.protocol.bulk.BulkMessage;
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -424,6 +426,26 @@ class ExtentStoreTest {
             assertThat(store.stats().garbageBytes()).isZero();
         });
         assertThat(read(new ExtentKey(1, 7, 2), 0, MIB)).isEqualTo(data);
+    }
+
+    @Test
+    void pooledBuffersAreVerifiedAndWrittenWhereTheyAre() throws Exception {
+        byte[] data = data(MIB + 4096, 3);
+        ByteBuf pooled = BulkMessage.BUFFERS.directBuffer(data.length).writeBytes(data);
+        try {
+            assertThat(DirectIo.isWholePages(pooled.nioBuffer())).isTrue();
+            ExtentWriter writer = store.create(new ExtentKey(1, 7, 1), 2 * MIB);
+            writer.write(pooled.nioBuffer(0, MIB));
+            writer.write(pooled.nioBuffer(MIB, 4096));
+            writer.finish(data.length, Crc32c.of(data)).get();
+            assertThat(read(writer.key(), 0, data.length)).isEqualTo(data);
+
+            ExtentWriter damaged = store.create(new ExtentKey(1, 7, 2), MIB);
+            assertThatThrownBy(() -> damaged.write(List.of(pooled.nioBuffer(0, 4096)), new int[] {0}))
+                    .hasMessageContaining("arrived with another checksum");
+        } finally {
+            pooled.release();
+        }
     }
 
     @Test

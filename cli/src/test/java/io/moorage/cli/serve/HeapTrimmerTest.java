@@ -1,0 +1,52 @@
+package io.moorage.cli.serve;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class HeapTrimmerTest {
+    private static final long MIB = 1 << 20;
+
+    private long heapBytes = 96 * MIB;
+    private long neededBytes = 96 * MIB;
+    private Duration cpuTime = Duration.ZERO;
+    private int collections;
+
+    private final HeapTrimmer trimmer = new HeapTrimmer(() -> heapBytes, () -> cpuTime, () -> {
+        collections++;
+        heapBytes = neededBytes;
+        cpuTime = cpuTime.plusSeconds(2);
+    });
+
+    @Test
+    void collectsOnceAfterEachBusyTime() {
+        for (int time = 1; time <= 2; time++) {
+            run(3, Duration.ofMillis(500));
+            assertThat(collections).isEqualTo(time - 1);
+            run(5, Duration.ofMillis(7));
+            assertThat(collections).isEqualTo(time);
+        }
+    }
+
+    @Test
+    void aHeapThatIsNeededIsCollectedOnlyWhenItHasGrownByHalf() {
+        neededBytes = 1000 * MIB;
+        heapBytes = HeapTrimmer.MIN_TRIMMED_BYTES + 1;
+        run(1, Duration.ofSeconds(1));
+        heapBytes = 1500 * MIB;
+        run(1, Duration.ofSeconds(1));
+        assertThat(collections).isOne();
+
+        heapBytes++;
+        run(1, Duration.ofSeconds(1));
+        assertThat(collections).isEqualTo(2);
+    }
+
+    private void run(int periods, Duration cpuPerSecond) {
+        for (int i = 0; i < periods * HeapTrimmer.STEPS_PER_PERIOD; i++) {
+            cpuTime = cpuTime.plus(cpuPerSecond);
+            trimmer.step();
+        }
+    }
+}
