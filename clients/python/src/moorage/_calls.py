@@ -39,8 +39,15 @@ class _Session:
     """Numbers writes, one at a time (client sessions of the Raft thesis, §6.3)."""
 
     def __init__(self) -> None:
-        self.id = uuid.uuid4().hex
+        self.id = ""
         self.number = 0
+        self.may_be_known_to_group = False
+
+    def advance(self) -> None:
+        """A group takes a repeated write of an unknown session only if it is the first."""
+        if not self.may_be_known_to_group:
+            self.id, self.number = uuid.uuid4().hex, 0
+        self.number += 1
 
 
 class _Idle:
@@ -114,9 +121,11 @@ class Calls:
             session = idle.sessions.pop()
         except IndexError:
             session = _Session()
-        session.number += 1
+        session.advance()
         try:
-            return self._call("POST", path, body, fields, session)
+            answer = self._call("POST", path, body, fields, session)
+            session.may_be_known_to_group = True
+            return answer
         finally:
             idle.sessions.append(session)
 
@@ -154,8 +163,10 @@ class Calls:
             if session is not None:
                 is_in_doubt = is_in_doubt or error.may_have_taken_effect
                 may_be_copied = may_be_copied or failure.may_be_of_copy
+                # With the same id, the next number fences a late copy of this write.
+                session.may_be_known_to_group |= is_in_doubt
                 if failure.frees_number and not is_in_doubt:
-                    session.number += 1
+                    session.advance()
             error.may_have_taken_effect = is_in_doubt or may_be_copied
             pause = max(failure.retry_after, random.uniform(backoff / 2, backoff))
             if failure.is_final or time.monotonic() + pause >= deadline:

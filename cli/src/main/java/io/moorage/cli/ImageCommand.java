@@ -12,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The entry point of the container image. Its arguments are a main class of Moorage and the arguments of that, as pods have them; or those
- * of the {@code moorage} command, such as {@code serve /data}. Without any, a pod runs the operator, and another container serves.
+ * of the {@code moorage} command, such as {@code serve /data}. Without any, it serves; a pod without a secret key runs the operator.
  */
 @NullMarked
 public final class ImageCommand {
@@ -43,11 +43,14 @@ public final class ImageCommand {
         if (!given.isEmpty()) {
             return given;
         }
-        // The kubelet sets this variable in every container, also without service links.
-        if (environment.containsKey("KUBERNETES_SERVICE_HOST")) {
-            return List.of(OPERATOR);
-        }
         // Bitnami's image of MinIO needs no command.
-        return List.of(MinioCommandLine.isMeantBy(environment) ? "server" : "serve");
+        if (MinioCommandLine.isMeantBy(environment)) {
+            return List.of("server");
+        }
+        // The kubelet sets this variable in every container, also in the services of CI jobs. No operator has a secret
+        // key.
+        boolean hasKey =
+                environment.containsKey("MOORAGE_SECRET_KEY") || environment.containsKey("MOORAGE_SECRET_KEY_FILE");
+        return List.of(environment.containsKey("KUBERNETES_SERVICE_HOST") && !hasKey ? OPERATOR : "serve");
     }
 }

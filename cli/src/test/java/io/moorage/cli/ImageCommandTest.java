@@ -13,6 +13,12 @@ class ImageCommandTest {
         assertThat(ImageCommand.complete(List.of(), Map.of("KUBERNETES_SERVICE_HOST", "10.0.0.1")))
                 .containsExactly(OperatorMain.class.getName());
         assertThat(ImageCommand.complete(List.of(), Map.of())).containsExactly("serve");
+        assertThat(ImageCommand.complete(
+                        List.of(), Map.of("KUBERNETES_SERVICE_HOST", "10.0.0.1", "MOORAGE_SECRET_KEY", "long secret")))
+                .containsExactly("serve");
+        assertThat(ImageCommand.complete(
+                        List.of(), Map.of("KUBERNETES_SERVICE_HOST", "10.0.0.1", "MINIO_ROOT_PASSWORD", "long secret")))
+                .containsExactly("server");
         assertThat(ImageCommand.complete(List.of(), Map.of("MINIO_ROOT_PASSWORD", "long secret")))
                 .containsExactly("server");
         assertThat(ImageCommand.complete(List.of("minio", "server", "/data"), Map.of()))

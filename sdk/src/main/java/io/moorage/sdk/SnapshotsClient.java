@@ -11,6 +11,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,9 @@ public final class SnapshotsClient {
 
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss.SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+    /** Threads that name snapshots in the same millisecond get the following ones. */
+    private static final AtomicLong LAST_NAMED_MS = new AtomicLong();
 
     private final ApiClient http;
     private final VolumeView view;
@@ -79,7 +83,9 @@ public final class SnapshotsClient {
 
     /** The server could choose the name too. With a name in the request, it refuses a second copy that a gateway sends. */
     private static String nameOfNow() {
-        return TIME.format(Instant.now());
+        long now = System.currentTimeMillis();
+        return TIME.format(Instant.ofEpochMilli(
+                LAST_NAMED_MS.updateAndGet(last -> last >= now && last < now + 1000 ? last + 1 : now)));
     }
 
     private ApiRequest named(String method, String name) {

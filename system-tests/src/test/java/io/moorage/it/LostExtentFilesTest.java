@@ -21,6 +21,7 @@ import io.moorage.testkit.TestControlPlane;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -66,6 +67,33 @@ class LostExtentFilesTest {
                         .contains(ReplicaState.REPLICA_STATE_CATCHING_UP);
                 cluster.stop(0);
             }
+        }
+    }
+
+    @Test
+    void onlyCopyWithAShortenedFileServesTheRestAndTakesTheWholeFileBack(@TempDir Path directory) throws Exception {
+        try (InProcessCluster cluster = new InProcessCluster(directory, 1, Map.of())) {
+            VolumeStore volume = cluster.volume("v");
+            put(volume, "large", content(100_000), CallOptions.DEFAULT);
+            put(volume, "small", content(10), CallOptions.DEFAULT);
+            cluster.stop(0);
+            Path file = DiskDamage.find(cluster.directory(0, volume.volume().group()), DiskDamage.EXTENTS)
+                    .get(0);
+            byte[] whole = Files.readAllBytes(file);
+            Files.write(file, Arrays.copyOf(whole, 8192));
+
+            cluster.start(0);
+            assertThat(get(volume, "small", CallOptions.DEFAULT)).isEqualTo(content(10));
+            await().atMost(LIMIT)
+                    .untilAsserted(
+                            () -> assertThat(cluster.replica(0, volume.volume().group()))
+                                    .map(ReplicaInfo::getMissingExtents)
+                                    .contains(1L));
+            cluster.stop(0);
+            Files.write(file, whole);
+
+            cluster.start(0);
+            assertThat(get(volume, "large", CallOptions.DEFAULT)).isEqualTo(content(100_000));
         }
     }
 

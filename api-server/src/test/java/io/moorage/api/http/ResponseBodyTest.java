@@ -10,6 +10,7 @@ import io.moorage.api.config.ApiConfig;
 import io.moorage.protocol.bulk.BufferOutputStream;
 import io.moorage.testkit.FreePorts;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -50,7 +51,7 @@ class ResponseBodyTest {
         int port = FreePorts.one();
         server = Listener.create(config, "127.0.0.1", port, null, javalin -> javalin.routes.get("/", this::lend));
         server.start();
-        client = new Socket("127.0.0.1", port);
+        client = new Socket(InetAddress.getLoopbackAddress(), port);
         client.setSoTimeout(30_000);
         client.getOutputStream().write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
         await().until(() ->

@@ -1,5 +1,6 @@
 package io.moorage.cli.serve;
 
+import io.moorage.mount.linux.KernelMounts;
 import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -30,12 +31,25 @@ public final class ImageDirectory {
                     .filter(Files::exists)
                     .findFirst()
                     .orElseThrow();
-            return Files.getAttribute(present, "unix:dev").equals(Files.getAttribute(Path.of("/"), "unix:dev"))
-                    ? USUAL
-                    : BITNAMIS;
+            return isNoVolume(present) ? USUAL : BITNAMIS;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Whether this process runs in the image, and something is mounted at or below a path that it may not be able to enter. */
+    static boolean hasMountBelow(String path) {
+        try {
+            return Boolean.getBoolean(ServedCluster.IN_IMAGE)
+                    && KernelMounts.all().stream().anyMatch(mounted -> (mounted.path() + "/").startsWith(path + "/"));
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Whether a directory ends with its container. */
+    static boolean isNoVolume(Path directory) throws IOException {
+        return Files.getAttribute(directory, "unix:dev").equals(Files.getAttribute(Path.of("/"), "unix:dev"));
     }
 
     static void record(Path directory) {

@@ -52,7 +52,14 @@ public final class MinioCommandLine {
                     + "' names several drives or servers, but this command keeps one copy"
                     + " in one directory; name one. For several copies, run a cluster: docs/tutorial/kubernetes.md");
         }
-        return drives.stream().findFirst().map(UserText::path);
+        return drives.stream().findFirst().map(MinioCommandLine::path);
+    }
+
+    /** MinIO's image works in /, and ours in /tmp. There, `server data` must still mean the volume. */
+    private static Path path(String text) {
+        return Boolean.getBoolean(ServedCluster.IN_IMAGE)
+                ? Path.of("/").resolve(UserText.path(text))
+                : UserText.path(text);
     }
 
     private static Optional<SettingSource.Setting> findDirectory(SettingSource source) {
@@ -63,8 +70,7 @@ public final class MinioCommandLine {
     static ServeSettings.Listeners listeners(SettingSource source, Path directory) {
         // The variable counts as read only if the directory is its own.
         findDirectory(new SettingSource(Map.of(), source.environment()))
-                .filter(found ->
-                        UserText.path(found.text()).toAbsolutePath().normalize().equals(directory))
+                .filter(found -> path(found.text()).toAbsolutePath().normalize().equals(directory))
                 .ifPresent(found -> source.find("", found.name()));
         InetAddress usual = ServeSettings.address(
                 source.find("", "MOORAGE_ADDRESS").orElse(new SettingSource.Setting("--address", "0.0.0.0")));
@@ -124,11 +130,15 @@ public final class MinioCommandLine {
         SettingSource.Setting directory = source.find(CERTS_DIR)
                 .orElseGet(() ->
                         new SettingSource.Setting("--certs-dir", asksForTls(source) ? "/certs" : "~/.minio/certs"));
-        Path path = UserText.path(directory.text());
+        if (source.find(CERTS_DIR).isEmpty() && !asksForTls(source) && ImageDirectory.hasMountBelow("/root/.minio")) {
+            throw Failure.usage(
+                    "the container has a mount below /root/.minio, where this server does not look for certificates; mount them at /certs, and add `--certs-dir /certs`, or remove that mount for plain HTTP");
+        }
+        Path path = path(directory.text());
         boolean isUnreadable =
                 source.find(CERTS_DIR).isPresent() && !Files.notExists(path) && !Files.isExecutable(path);
         return isUnreadable || Files.exists(TlsIdentity.file(path, "tls.crt"))
-                ? Optional.of(directory)
+                ? Optional.of(new SettingSource.Setting(directory.name(), path.toString()))
                 : Optional.empty();
     }
 }

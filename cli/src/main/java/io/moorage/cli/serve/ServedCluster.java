@@ -134,6 +134,10 @@ public final class ServedCluster {
             LocalCluster cluster = ServeDirectory.prepare(settings);
             ServeLogging.open(cluster.supervisor().logFile());
             if (Boolean.getBoolean(IN_IMAGE)) {
+                if (ImageDirectory.isNoVolume(settings.directory())) {
+                    session.warn(settings.directory()
+                            + " is no volume, so its data ends with this container; mount one there");
+                }
                 ImageDirectory.record(directory);
             }
             ServedCluster served = new ServedCluster(settings, cluster);

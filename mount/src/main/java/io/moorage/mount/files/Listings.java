@@ -184,7 +184,7 @@ public final class Listings {
     }
 
     private Page keep(long handle, Page page) {
-        long growth = page.bytesInMemory() - bytesOf(lastPages.get(handle));
+        long growth = (long) page.bytesInMemory() - bytesOf(lastPages.get(handle));
         if (bytesInMemory.addAndGet(growth) > MAX_BYTES_IN_MEMORY && growth > 0) {
             bytesInMemory.addAndGet(-growth);
             throw new Errno(Errno.ENOSPC, "the state directory is full, and too many directories are open; close some");

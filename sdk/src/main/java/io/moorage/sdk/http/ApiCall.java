@@ -133,6 +133,7 @@ final class ApiCall<T> {
                     history.origin = response.origin();
                 }
                 if (response.status() / 100 == 2 && (response.origin().isMoorage() || expected == Server.OTHER)) {
+                    keepSession();
                     result = read(response);
                     history.successes.incrementAndGet();
                     return result;
@@ -230,6 +231,9 @@ final class ApiCall<T> {
         int status = response.status();
         // A gateway cannot tell what has become of the request. Neither can the server after a bug.
         noteDoubt(refusal.mayHaveTakenEffect() || refusal.isForeign() || status == 500);
+        if (OF_GROUP.contains(refusal.code())) {
+            keepSession();
+        }
         boolean isDirect = response.origin() == AnswerOrigin.DIRECT;
         if (!isDirect && !request.isRead()) {
             mayBeCopied |=
@@ -328,8 +332,17 @@ final class ApiCall<T> {
         return silence;
     }
 
+    private void keepSession() {
+        if (session != null) {
+            session.mayHaveReachedGroup();
+        }
+    }
+
     private void noteDoubt(boolean hasDoubt) {
         isInDoubt |= hasDoubt && !request.isRead();
+        if (isInDoubt) {
+            keepSession();
+        }
     }
 
     private void pause(ApiException failure, Duration elapsed, long silentMs) {

@@ -170,7 +170,11 @@ public class ApiException extends RuntimeException {
                 : sent.detail();
         if (sent.type().startsWith(FOREIGN)) {
             detail = "the answer with HTTP status " + status + (detail.isEmpty() ? "" : " (" + detail + ")")
-                    + " is not from Moorage; check the gateway, or is this the address of a Moorage API server?";
+                    + " is not from Moorage; check the gateway, or is this the address of a Moorage API server?"
+                    + (status / 100 == 2
+                            ? " A gateway must pass the header " + AnswerOrigin.HEADER
+                                    + ", or Content-Security-Policy of earlier releases, unchanged."
+                            : "");
         }
         return of(
                 new ProblemDocument(

@@ -22,11 +22,22 @@ final class WriteSessions {
 
     /** For one thread, until it is given back. */
     static final class Session {
-        private final String id = UUID.randomUUID().toString();
+        private String id = "";
         private long sequence;
+        private boolean mayBeKnownToGroup;
+
+        /** From now on the id stays, so that the next number fences a late copy of this write. */
+        void mayHaveReachedGroup() {
+            mayBeKnownToGroup = true;
+        }
 
         /** Takes the number for the next write, or for a write whose last number has certainly had no effect. */
         void advance() {
+            if (!mayBeKnownToGroup) {
+                // A group takes a repeated write of an unknown session only if it is the first.
+                id = UUID.randomUUID().toString();
+                sequence = 0;
+            }
             sequence++;
         }
 

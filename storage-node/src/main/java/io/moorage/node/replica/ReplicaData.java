@@ -16,6 +16,8 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The state and the extents of a replica that is not open yet. The check before its start opens them, and the {@link Replica} takes them
@@ -23,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class ReplicaData implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaData.class);
     private static final int MAX_NAMED_FILES = 10;
 
     private final UUID group;
@@ -58,7 +61,7 @@ public final class ReplicaData implements AutoCloseable {
     }
 
     /**
-     * Describes the extents that the state refers to and the files have lost; empty if there are none. To be called once, after
+     * Describes the extents that the state refers to and that are lost with missing files; empty if there are none. To be called once, after
      * {@link #inspectState}. It reads the state only if a file or the index was incomplete; otherwise the first audit does that.
      *
      * @param wasStopped whether the replica was closed in order, so that its state has all deletions
@@ -83,6 +86,17 @@ public final class ReplicaData implements AutoCloseable {
         }
         long lost = countLost(store, opened, !files.isEmpty());
         if (lost == 0) {
+            return "";
+        }
+        if (!files.isEmpty() && files.stream().allMatch(file -> Files.exists(extentDirectory.resolve(file)))) {
+            // Damage in some files must not close all others. A whole copy of such a file is read again at any later
+            // start.
+            LOG.error(
+                    "group {}: its only copy lacks {} extents of large objects, because these files in {} are damaged or incomplete: {}. `moorage fsck` names the objects; stop the server to put whole copies in place",
+                    group,
+                    lost,
+                    extentDirectory,
+                    files.stream().limit(MAX_NAMED_FILES).toList());
             return "";
         }
         DurableFiles.write(lossRecord, String.join("\n", files));

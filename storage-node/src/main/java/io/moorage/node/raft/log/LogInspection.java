@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *       log is quarantined: renamed to {@code {group}.damaged}. The node starts without this replica, which has to be rebuilt as after
  *       the loss of a disk.
  *   <li>If that replica is its group's <b>only copy</b>, nothing can rebuild it. It stays closed and unchanged until its files are
- *       restored, or the owner creates the file {@code accept-loss}, which holds for one start. That includes lost extents, which other
+ *       restored, or the owner creates the file {@code accept-loss}, which holds for one start. That includes missing extent files, which other
  *       replicas just download.
  * </ul>
  */
