@@ -51,7 +51,8 @@ public abstract class BufferOutputStream extends OutputStream implements ByteSin
         @Override
         public void accept(ByteBuffer bytes) throws IOException {
             if (bytes.hasArray()) {
-                out.write(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
+                int offset = bytes.arrayOffset() + bytes.position();
+                out.write(bytes.array(), offset, bytes.remaining());
                 return;
             }
             while (bytes.hasRemaining()) {

@@ -10,7 +10,6 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
-import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.NullMarked;
@@ -41,7 +40,7 @@ public record BulkMessage<T extends Message>(T fields, ByteBuf data) {
             PooledByteBufAllocator.defaultNormalCacheSize(),
             false,
             // Netty cannot align buffers without sun.misc.Unsafe.
-            PlatformDependent.hasAlignDirectByteBuffer() ? 4096 : 0);
+            PooledByteBufAllocator.isDirectMemoryCacheAlignmentSupported() ? 4096 : 0);
 
     /** Keeps the first chunk from becoming empty. */
     static final ByteBuf ANCHOR = BUFFERS.directBuffer(1);

@@ -214,8 +214,11 @@ public final class UploadBody extends BulkInputStream {
         if (digests != null) {
             return -1;
         }
-        int got = in.readNBytes(bytes, offset, Math.min(n, BackgroundDigest.TASK_BYTES));
-        if (got == 0) {
+        // Documents are read in short parts, and must get each byte as it arrives, because their memory is counted.
+        int got = n < BackgroundDigest.TASK_BYTES
+                ? in.read(bytes, offset, n)
+                : in.readNBytes(bytes, offset, BackgroundDigest.TASK_BYTES);
+        if (got <= 0) {
             verify();
             return -1;
         }
