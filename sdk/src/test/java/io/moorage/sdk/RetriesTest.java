@@ -116,11 +116,11 @@ class RetriesTest {
                 answer(200, WRITTEN)));
         assertThat(api.keys("v").put("k", "a").version()).isEqualTo(7);
         api.keys("v").put("k", "b");
-        String session = headers("X-Moorage-Session").get(0).substring(0, 36);
-        assertThat(headers("X-Moorage-Session"))
-                .containsExactly(
-                        session + " 1 0", session + " 2 0", session + " 2 1", session + " 2 1", session + " 3 0");
-        assertThat(headers("Idempotency-Key").subList(1, 4)).containsOnly(session + "-2");
+        String session = headers("X-Moorage-Session").get(1).substring(0, 36);
+assertThat(headers("X-Moorage-Session").get(0)).as("a session that no group knows").doesNotStartWith(session);
+assertThat(headers("X-Moorage-Session").subList(1, 5))
+.containsExactly(session + " 1 0", session + " 1 1", session + " 1 1", session + " 2 0");
+assertThat(headers("Idempotency-Key").subList(1, 4)).containsOnly(session + "-1");
     }
 
     @Test
@@ -256,9 +256,9 @@ class RetriesTest {
                 page(503, problem.replace("%s", "volume 'v' is being restored to an earlier state")),
                 page(200, WRITTEN, "Content-Security-Policy", "sandbox; default-src 'none'")));
         api.keys("v").put("k", "a");
-        assertThat(headers("X-Moorage-Session"))
-                .extracting(session -> session.substring(37))
-                .containsExactly("1 0", "1 0", "2 0");
+        List<String> sent = headers("X-Moorage-Session");
+assertThat(sent).hasSize(3).allMatch(session -> session.endsWith(" 0"));
+assertThat(sent.get(1)).isEqualTo(sent.get(0)).isNotEqualTo(sent.get(2));
     }
 
     @Test
