@@ -4,6 +4,7 @@ import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.exclusive.DeadLog;
+import io.moorage.mount.state.LossNote;
 import io.moorage.mount.state.MountIdentity;
 import io.moorage.protocol.v1.LogProgress;
 import java.io.IOException;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * of the same source or at the same path. Thread-safe.
  *
  * <p>If that is the same exclusive mount and the session can continue, it adopts the directory, and commits the log. Otherwise it is told
- * what was lost. It is also told of the losses of a mount that has ended while no holder listened.
+ * what was lost, or still waits. It is also told of the losses of a mount that has ended while no holder listened.
  */
 @NullMarked
 public final class DeadMounts {
@@ -36,10 +37,11 @@ public final class DeadMounts {
     /** A session is dormant for no longer. */
     private static final Duration MAX_AGE = Duration.ofDays(7);
 
-    private static final String LOSS = "loss";
+    /** Marks a log whose unsent changes have been reported as a loss. */
+    private static final String TOLD = "told";
 
     /** The files of a mount that belong to its connection with the kernel. */
-    private static final List<String> OF_CONNECTION = List.of("requests", "parked", "listings");
+    private static final List<String> OF_CONNECTION = List.of("requests", "parked", "listings", TOLD);
 
     /** A message for the user of a new mount. */
     public record Notice(String message, boolean isLoss) {}
@@ -71,8 +73,7 @@ public final class DeadMounts {
     /** Notes a loss of which no holder has heard. */
     synchronized void addLoss(String incarnation, MountSettings settings, String message) throws IOException {
         Path target = Files.createDirectories(directory.resolve(incarnation));
-        Files.writeString(
-                target.resolve(LOSS), "the former mount of " + settings.source() + " has lost changes: " + message);
+        LossNote.write(target, message);
         MountIdentity.of(settings).writeTo(target);
     }
 
@@ -118,7 +119,12 @@ public final class DeadMounts {
             Optional<String> obstacle = isSameHolder && DeadLog.isIn(dead) && Files.notExists(target)
                     ? adopt(dead, target, sessions, notices)
                     : Optional.of("another mount has followed it");
-            if (obstacle.isPresent()) {
+            // The cluster tells nobody but its holder that a session can continue.
+            boolean mayContinue = !former.source().isEmpty()
+                    && !(isSameHolder && former.access().equals(next.access()));
+            if (obstacle.isPresent() && mayContinue && DeadLog.isIn(dead)) {
+                leave(dead, former, notices);
+            } else if (obstacle.isPresent()) {
                 giveUp(dead, obstacle.get()).ifPresent(loss -> notices.accept(new Notice(loss, true)));
             }
             if (!former.boot().isEmpty() && !former.boot().equals(next.boot())) {
@@ -129,6 +135,23 @@ public final class DeadMounts {
             }
         }
         next.writeTo(Files.createDirectories(target));
+    }
+
+    /** Leaves a log for its own command. The first mount that cannot send its changes is told of them as of a loss. */
+    private static void leave(Path dead, MountIdentity former, Consumer<Notice> notices) throws IOException {
+        long count = new DeadLog(dead).unconfirmed();
+        if (count == 0) {
+            return;
+        }
+        boolean isFirst = Files.notExists(dead.resolve(TOLD));
+        notices.accept(new Notice(
+                "the exclusive mount of " + former.source() + " at " + former.path() + " was killed, and " + count
+                        + " changes may not have reached the cluster. They wait for 7 days in " + dead
+                        + "; the same command, with the same key and address, sends them unless others have written there",
+                isFirst));
+        if (isFirst) {
+            Files.createFile(dead.resolve(TOLD));
+        }
     }
 
     /** Returns why it cannot be adopted; empty if it was. */
@@ -160,12 +183,11 @@ public final class DeadMounts {
     private static Optional<String> giveUp(Path dead, String obstacle) throws IOException {
         String source = MountIdentity.readFrom(dead).source();
         String death = "the former mount" + (source.isEmpty() ? "" : " of " + source) + " was killed";
-        Optional<String> loss = Optional.empty();
-        if (Files.exists(dead.resolve(LOSS))) {
-            loss = Optional.of(Files.readString(dead.resolve(LOSS)));
-        } else if (DeadLog.isIn(dead)) {
+        Optional<String> loss =
+                LossNote.read(dead).map(note -> "the former mount of " + source + " has lost changes: " + note);
+        if (loss.isEmpty() && DeadLog.isIn(dead)) {
             loss = new DeadLog(dead).setAside(death + ", and " + obstacle);
-        } else if (hasFiles(dead.resolve("spool"))) {
+        } else if (loss.isEmpty() && hasFiles(dead.resolve("spool"))) {
             loss = Optional.of(death + "; writes to files that were neither synced nor closed may be lost");
         }
         delete(dead);

@@ -120,6 +120,11 @@ public final class MountHolder implements AutoCloseable {
         return await(() -> connected, timeout);
     }
 
+    /** Whether a mount with this id has not ended yet, at its path or detached. */
+    public boolean holds(String id) {
+        return held.values().stream().anyMatch(mount -> mount.settings().id().equals(id));
+    }
+
     /** Returns the mounts that are at their paths, with canonical paths. */
     public List<MountSettings> mounts() {
         return held.values().stream()
@@ -284,10 +289,7 @@ public final class MountHolder implements AutoCloseable {
         } catch (IOException e) {
             throw new MountException(Kind.FAILED, Reasons.of(e), e);
         }
-        return await(
-                () -> held.values().stream()
-                        .noneMatch(mount -> mount.settings().id().equals(id)),
-                wait);
+        return await(() -> !holds(id), wait);
     }
 
     /** Returns the mounts that have a problem, also those that have left their paths. */

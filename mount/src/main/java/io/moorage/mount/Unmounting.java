@@ -3,17 +3,23 @@ package io.moorage.mount;
 import io.moorage.mount.control.ControlMessage;
 import io.moorage.mount.control.MountException;
 import io.moorage.mount.control.MountException.Kind;
+import io.moorage.mount.control.MountStatus;
 import io.moorage.mount.linux.KernelMounts;
 import io.moorage.mount.linux.UnixSocket;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.NullMarked;
 
 /** Unmounts a file system that another process holds, and waits for its last changes. umount(2) does not wait for a FUSE daemon. */
 @NullMarked
 public final class Unmounting {
+    private static final Duration OWN_END = Duration.ofSeconds(6);
+
     private Unmounting() {}
 
     /**
@@ -39,7 +45,7 @@ public final class Unmounting {
                 throw notServed(path, daemon);
             }
             String problem = daemon.drain(incarnation, () -> false);
-            if (!problem.isEmpty() && !givesUp) {
+            if (!problem.isEmpty() && !givesUp && status(daemon, incarnation).unsentBytes() > 0) {
                 throw new MountException(
                         Kind.FAILED,
                         path + " stays mounted: " + problem
@@ -78,14 +84,19 @@ public final class Unmounting {
                         + " serves it; run this as the user who has mounted it, with the same --state-directory");
     }
 
-    private static void discard(DaemonCalls daemon, String incarnation) throws MountException {
+    private static MountStatus status(DaemonCalls daemon, String incarnation) throws MountException {
+        return daemon.call(new ControlMessage(ControlMessage.STATUS, incarnation))
+                .status();
+    }
+
+    private static void discard(DaemonCalls daemon, String incarnation) {
         try {
             // A mount whose cluster answers ends by itself, and frees its directory.
-            if (!daemon.call(new ControlMessage(ControlMessage.STATUS, incarnation))
-                    .status()
-                    .isFailing()) {
-                daemon.call(new ControlMessage(ControlMessage.DISCARD, incarnation));
+            Waiter patience = Waiter.upTo(OWN_END);
+            while (status(daemon, incarnation).isFailing() && !patience.hasGivenUp()) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
             }
+            daemon.call(new ControlMessage(ControlMessage.DISCARD, incarnation));
         } catch (MountException e) {
             // It has ended meanwhile.
         }

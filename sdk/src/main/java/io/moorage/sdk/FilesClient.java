@@ -91,7 +91,7 @@ public final class FilesClient {
     }
 
     /**
-     * Stores a stream of up to 1.9 TiB as {@link #put} does, in parts that are each retried by themselves. It holds one part in memory:
+     * Stores a stream of up to 1.9 TiB as {@link #put} does, in parts that are each retried by themselves. It holds up to three parts in memory, of
      * 8 MiB, and more after the first 16 GiB. Nobody sees the file before it is whole. Does not close the stream.
      *
      * <p>The parts are a multipart upload of S3, which stays if the program dies. For a server of a former release, the stream is copied

@@ -69,6 +69,11 @@ public final class KeysClient {
                 http.retryingFor(Durations.min(http.retryTime(), limit)), view, Durations.min(maxSilence, limit));
     }
 
+    /** Revokes a lease, also if this client is closed. */
+    void cleanUpLease(long lease, Duration retryTime) {
+        http.cleanUp(retryTime, client -> new KeysClient(client, view).revoke(lease));
+    }
+
     boolean isClosed() {
         return http.isClosed();
     }

@@ -2,8 +2,8 @@ package io.moorage.sdk;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -23,21 +23,33 @@ import org.jspecify.annotations.NullMarked;
 /** Writes downloads to this machine. */
 @NullMarked
 final class LocalFiles {
-    private static final FileAttribute<?> PRIVATE =
+    private static final FileAttribute<Set<PosixFilePermission>> PRIVATE =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
     private LocalFiles() {}
 
     /** Replaces or creates a file atomically. At no time may more users read the new content than could read the old. */
-    static void replace(Path target, InputStream content) throws IOException {
+    static void replace(Path path, InputStream content) throws IOException {
+        Path target = Files.isSymbolicLink(path) && Files.exists(path) ? path.toRealPath() : path;
         Path partial = target.toAbsolutePath().resolveSibling(".moorage-" + UUID.randomUUID());
         Optional<PosixFileAttributes> old = attributesOf(target);
         try {
-            try (OutputStream out = Channels.newOutputStream(Files.newByteChannel(
+            boolean isCopy = old.filter(LocalFiles::mayHaveAcl).isPresent() && Files.isReadable(target);
+            if (isCopy) {
+                // Java has no other way to pass on a POSIX ACL.
+                Files.copy(target, partial, StandardCopyOption.COPY_ATTRIBUTES);
+                Files.setPosixFilePermissions(partial, PRIVATE.value());
+            }
+            try (FileChannel out = FileChannel.open(
                     partial,
-                    Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                    old.isPresent() ? new FileAttribute<?>[] {PRIVATE} : new FileAttribute<?>[0]))) {
-                content.transferTo(out);
+                    Set.of(
+                            isCopy ? StandardOpenOption.TRUNCATE_EXISTING : StandardOpenOption.CREATE_NEW,
+                            StandardOpenOption.WRITE),
+                    old.isPresent() ? new FileAttribute<?>[] {PRIVATE} : new FileAttribute<?>[0])) {
+                content.transferTo(Channels.newOutputStream(out));
+                if (old.isPresent()) {
+                    out.force(false);
+                }
             }
             if (old.isPresent()) {
                 inherit(Files.getFileAttributeView(partial, PosixFileAttributeView.class), old.get());
@@ -46,6 +58,13 @@ final class LocalFiles {
         } finally {
             Files.deleteIfExists(partial);
         }
+    }
+
+    /** With an ACL, the group's bits are its mask. As plain bits, they could let the group read what it could not. */
+    private static boolean mayHaveAcl(PosixFileAttributes file) {
+        return file.isRegularFile()
+                && file.permissions().contains(PosixFilePermission.GROUP_READ)
+                && !file.permissions().contains(PosixFilePermission.OTHERS_READ);
     }
 
     private static Optional<PosixFileAttributes> attributesOf(Path file) throws IOException {

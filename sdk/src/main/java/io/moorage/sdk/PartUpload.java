@@ -123,7 +123,7 @@ final class PartUpload {
     private void abort(ApiRequest upload, Throwable cause) {
         boolean wasInterrupted = Thread.interrupted();
         try {
-            http.retryingFor(ABORT_TIME).run(upload.query("op", "abort-upload"));
+            http.cleanUp(ABORT_TIME, client -> client.run(upload.query("op", "abort-upload")));
         } catch (ApiException e) {
             cause.addSuppressed(e);
         } finally {

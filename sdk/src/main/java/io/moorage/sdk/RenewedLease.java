@@ -65,7 +65,8 @@ public final class RenewedLease implements AutoCloseable {
                 granted,
                 requestedNanos,
                 () -> once.renew(id),
-                () -> keys.retryingFor(Durations.min(ttl, MAX_REVOCATION)).revoke(id),
+                () -> keys.cleanUpLease(
+                        id, Durations.min(ttl, keys.isClosed() ? INTERRUPTED_REVOCATION : MAX_REVOCATION)),
                 System::nanoTime);
         // A slow grant has used up the time, and is renewed at once.
         lease.step();
@@ -183,7 +184,7 @@ public final class RenewedLease implements AutoCloseable {
         });
     }
 
-    /** Revokes the lease. It waits for that up to the time to live, at most 1 min, and 1 s if interrupted. If it fails, the lease runs out. */
+    /** Revokes the lease. It waits for that up to the time to live, at most 1 min, and 1 s if interrupted or if the client is closed. If it fails, the lease runs out. */
     @Override
     public void close() {
         close(MAX_REVOCATION);

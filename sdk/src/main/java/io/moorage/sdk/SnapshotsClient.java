@@ -53,7 +53,7 @@ public final class SnapshotsClient {
     }
 
     public void delete(String name) {
-        http.delete(named("DELETE", name), Void.class);
+        http.deleteOnce(named("DELETE", name), Void.class, named("GET", name), "not-found");
     }
 
     /**

@@ -35,7 +35,7 @@ public final class UsersClient {
     }
 
     public UserInfo update(String name, UserInfo.Changes changes) {
-        return http.send(request("PATCH", name, "").json(changes), UserInfo.class);
+        return http.send(request("PATCH", name, "").json(changes).notIdempotent(), UserInfo.class);
     }
 
     /** Gives a user a new key. The former one works for {@code spec.rotationGrace}, unless it is revoked. */
@@ -44,7 +44,7 @@ public final class UsersClient {
     }
 
     public void delete(String name) {
-        http.delete(request("DELETE", name, ""), Void.class);
+        http.deleteOnce(request("DELETE", name, ""), Void.class, request("GET", name, ""), "not-found");
     }
 
     /** Tells whether a user may read, write or admin a key, a directory, or with "" the whole volume. */

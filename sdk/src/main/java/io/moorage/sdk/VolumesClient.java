@@ -45,7 +45,8 @@ public final class VolumesClient {
 
     /** Changes the settings that are not null, and waits up to 60 s. */
     public ApiClient.Answer<VolumeInfo> update(String name, VolumeChanges changes, Duration wait) {
-        return http.exchange(waiting(request("PATCH", name, ""), wait).json(changes), VolumeInfo.class);
+        return http.exchange(
+                waiting(request("PATCH", name, ""), wait).json(changes).notIdempotent(), VolumeInfo.class);
     }
 
     private static ApiRequest waiting(ApiRequest request, Duration wait) {
@@ -72,7 +73,11 @@ public final class VolumesClient {
 
     /** Deletes a volume and its data; one with entries only by force. Returns it if the deletion has not ended yet. */
     public Optional<VolumeInfo> delete(String name, boolean force) {
-        return http.delete(request("DELETE", name, "").query("force", force), VolumeInfo.class);
+        return http.deleteOnce(
+                request("DELETE", name, "").query("force", force),
+                VolumeInfo.class,
+                request("GET", name, ""),
+                "volume-not-found");
     }
 
     /** Checks entries, reference counts and extents against each other. */

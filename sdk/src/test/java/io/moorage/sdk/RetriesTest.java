@@ -117,10 +117,12 @@ class RetriesTest {
         assertThat(api.keys("v").put("k", "a").version()).isEqualTo(7);
         api.keys("v").put("k", "b");
         String session = headers("X-Moorage-Session").get(1).substring(0, 36);
-assertThat(headers("X-Moorage-Session").get(0)).as("a session that no group knows").doesNotStartWith(session);
-assertThat(headers("X-Moorage-Session").subList(1, 5))
-.containsExactly(session + " 1 0", session + " 1 1", session + " 1 1", session + " 2 0");
-assertThat(headers("Idempotency-Key").subList(1, 4)).containsOnly(session + "-1");
+        assertThat(headers("X-Moorage-Session").get(0))
+                .as("a session that no group knows")
+                .doesNotStartWith(session);
+        assertThat(headers("X-Moorage-Session").subList(1, 5))
+                .containsExactly(session + " 1 0", session + " 1 1", session + " 1 1", session + " 2 0");
+        assertThat(headers("Idempotency-Key").subList(1, 4)).containsOnly(session + "-1");
     }
 
     @Test
@@ -257,8 +259,8 @@ assertThat(headers("Idempotency-Key").subList(1, 4)).containsOnly(session + "-1"
                 page(200, WRITTEN, "Content-Security-Policy", "sandbox; default-src 'none'")));
         api.keys("v").put("k", "a");
         List<String> sent = headers("X-Moorage-Session");
-assertThat(sent).hasSize(3).allMatch(session -> session.endsWith(" 0"));
-assertThat(sent.get(1)).isEqualTo(sent.get(0)).isNotEqualTo(sent.get(2));
+        assertThat(sent).hasSize(3).allMatch(session -> session.endsWith(" 0"));
+        assertThat(sent.get(1)).isEqualTo(sent.get(0)).isNotEqualTo(sent.get(2));
     }
 
     @Test
@@ -294,6 +296,39 @@ assertThat(sent.get(1)).isEqualTo(sent.get(0)).isNotEqualTo(sent.get(2));
         assertThat(target).hasContent("abc");
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(target)))
                 .isEqualTo("r--r-----");
+    }
+
+    @Test
+    void downloadFollowsASymbolicLink(@TempDir Path directory) throws IOException {
+        Path real = Files.writeString(directory.resolve("real"), "old and long");
+        Path link = Files.createSymbolicLink(directory.resolve("link"), real);
+        script.add(file(200, 3, "abc"));
+        api.files("v").get("k", link);
+        assertThat(link).isSymbolicLink();
+        assertThat(real).hasContent("abc");
+    }
+
+    @Test
+    void deletionInDoubtLooksInsteadOfDeletingASuccessor() {
+        script.addAll(List.of(
+                answer(502, "<html>"), answer(200, "{}"), answer(502, "<html>"), problem(404, "volume-not-found")));
+        assertThatThrownBy(() -> api.volumes().delete("v", true))
+                .isInstanceOfSatisfying(
+                        ApiException.class,
+                        e -> assertThat(e.mayHaveTakenEffect()).isTrue());
+        assertThat(api.volumes().delete("v", true)).isEmpty();
+        assertThat(requests).map(HttpExchange::getRequestMethod).containsExactly("DELETE", "GET", "DELETE", "GET");
+    }
+
+    @Test
+    void leaseIsRevokedAfterItsClientWasClosed() {
+        script.addAll(
+                List.of(answer(200, "{\"lease\":\"5\",\"ttlMs\":3600000}"), answer(200, "{}"), answer(200, "{}")));
+        KeysClient keys = api.keys("v");
+        RenewedLease lease = RenewedLease.start(keys, keys, Duration.ofHours(1));
+        api.close();
+        lease.close();
+        assertThat(requests).map(HttpExchange::getRequestMethod).endsWith("DELETE");
     }
 
     @Test

@@ -242,6 +242,19 @@ class ExclusiveMountIT {
         assertThat(mount.stop()).isEqualTo(ExitCode.FAILED.number());
     }
 
+    @Test
+    void aMountThatOnlyLooksLeavesTheChangesOfAKilledOne() throws Exception {
+        MountProcess mount = hold("looked");
+        byte[] bytes = refuseLate(mount, "kept");
+        mount.kill();
+
+        assertThat(mount.restartWithout("--exclusive").messages()).contains("They wait for 7 days");
+        assertThat(mount.stop()).isEqualTo(ExitCode.FAILED.number());
+        deleteFiller();
+        sync(mount.restart());
+        assertThat(get("looked/kept")).isEqualTo(bytes);
+    }
+
     /** Makes a write that succeeds, and that the cluster refuses because a file outside has filled the quota. Returns its bytes. */
     private static byte[] refuseLate(MountProcess mount, String name) throws Exception {
         byte[] bytes = new byte[256 * 1024];

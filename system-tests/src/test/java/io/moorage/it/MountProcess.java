@@ -84,6 +84,17 @@ final class MountProcess implements AutoCloseable {
         return path().resolve(name);
     }
 
+    /** Runs the command without an option, this once. */
+    MountProcess restartWithout(String option) throws IOException {
+        int index = command.command().indexOf(option);
+        command.command().remove(index);
+        try {
+            return restart();
+        } finally {
+            command.command().add(index, option);
+        }
+    }
+
     Path state() {
         return directory.resolve("state");
     }

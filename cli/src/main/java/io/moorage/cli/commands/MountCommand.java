@@ -31,7 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -98,7 +98,8 @@ public final class MountCommand extends CliCommand {
 
     private volatile ExitCode result = ExitCode.DONE;
 
-    private final CountDownLatch ended = new CountDownLatch(1);
+    /** Gets a permit at the end of each mount, also of a detached one that a former command has left. */
+    private final Semaphore ended = new Semaphore(0);
 
     @Override
     protected ExitCode run() throws IOException, InterruptedException {
@@ -242,7 +243,7 @@ public final class MountCommand extends CliCommand {
     private void renewUntilEnded(MountHolder holder, ApiAccess first, Runnable report) throws InterruptedException {
         ApiAccess current = first;
         report.run();
-        while (!ended.await(RENEWAL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+        while (!ended.tryAcquire(RENEWAL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS) || holder.holds(ID)) {
             report.run();
             try {
                 ApiAccess latest = access();
@@ -345,8 +346,14 @@ public final class MountCommand extends CliCommand {
 
         @Override
         public void ended(MountSettings mount) {
-            session.info(mount.path() + " is unmounted");
-            ended.countDown();
+            try {
+                if (!isMounted(mount.path())) {
+                    session.info(mount.path() + " is unmounted");
+                }
+            } catch (IOException e) {
+                session.warn("cannot tell whether " + mount.path() + " is unmounted: " + Reasons.of(e));
+            }
+            ended.release();
         }
     }
 }

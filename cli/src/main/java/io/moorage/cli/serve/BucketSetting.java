@@ -9,6 +9,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -104,24 +106,32 @@ record BucketSetting(String name, List<String> anonymous, boolean hasVersioning,
     /** The bucket policy; "" for a private bucket. With public, everybody may read objects, but not list them. */
     String policy() {
         List<String> statements = new ArrayList<>();
+        Set<String> ofBucket = new TreeSet<>();
+        Set<String> ofObjects = new TreeSet<>();
         if (anonymous.contains(PUBLIC) || anonymous.contains(DOWNLOAD)) {
-            statements.add(allow("GetObject", "/*"));
+            ofObjects.add("GetObject");
         }
         if (anonymous.contains(DOWNLOAD)) {
-            Stream.of("GetBucketLocation", "ListBucket").forEach(action -> statements.add(allow(action, "")));
+            ofBucket.addAll(List.of("GetBucketLocation", "ListBucket"));
         }
         if (anonymous.contains(UPLOAD)) {
-            statements.add(allow("ListBucketMultipartUploads", ""));
-            Stream.of("PutObject", "DeleteObject", "AbortMultipartUpload", "ListMultipartUploadParts")
-                    .forEach(action -> statements.add(allow(action, "/*")));
+            ofBucket.addAll(List.of("GetBucketLocation", "ListBucketMultipartUploads"));
+            ofObjects.addAll(List.of("PutObject", "DeleteObject", "AbortMultipartUpload", "ListMultipartUploadParts"));
         }
+        // `mc anonymous get` sees a kind of access only if one statement has all its actions.
+        allow(ofBucket, "").ifPresent(statements::add);
+        allow(ofObjects, "/*").ifPresent(statements::add);
         return statements.isEmpty()
                 ? ""
                 : "{\"Version\":\"2012-10-17\",\"Statement\":[" + String.join(",", statements) + "]}";
     }
 
-    private String allow(String action, String keys) {
-        return "{\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":\"s3:" + action + "\",\"Resource\":\"arn:aws:s3:::"
-                + name + keys + "\"}";
+    private Optional<String> allow(Set<String> actions, String keys) {
+        String names = actions.stream().map(action -> "\"s3:" + action + "\"").collect(Collectors.joining(","));
+        return actions.isEmpty()
+                ? Optional.empty()
+                : Optional.of("{\"Effect\":\"Allow\",\"Principal\":\"*\",\"Action\":"
+                        + (actions.size() == 1 ? names : "[" + names + "]") + ",\"Resource\":\"arn:aws:s3:::" + name
+                        + keys + "\"}");
     }
 }

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -137,8 +138,26 @@ public final class MinioCommandLine {
         Path path = path(directory.text());
         boolean isUnreadable =
                 source.find(CERTS_DIR).isPresent() && !Files.notExists(path) && !Files.isExecutable(path);
-        return isUnreadable || Files.exists(TlsIdentity.file(path, "tls.crt"))
+        boolean hasCertificate = Files.exists(TlsIdentity.file(path, "tls.crt"));
+        if (!hasCertificate && !isUnreadable && source.find(CERTS_DIR).isPresent()) {
+            refuseStrayFiles(directory, path);
+        }
+        return isUnreadable || hasCertificate
                 ? Optional.of(new SettingSource.Setting(directory.name(), path.toString()))
                 : Optional.empty();
+    }
+
+    /** Whoever names a directory with keys in it wants TLS. */
+    private static void refuseStrayFiles(SettingSource.Setting setting, Path directory) {
+        Optional<String> stray = Stream.ofNullable(directory.toFile().list())
+                .flatMap(Stream::of)
+                .filter(name -> name.matches(".*\\.(pem|crt|key)"))
+                .sorted()
+                .findFirst();
+        if (stray.isPresent()) {
+            throw setting.refuse("it has " + stray.get()
+                    + ", but no readable public.crt; name the certificate public.crt and its key"
+                    + " private.key, or empty the directory for plain HTTP");
+        }
     }
 }

@@ -44,7 +44,7 @@ final class PartConfigs {
 
     /** Memory that all downloads share, in pieces of 512 KiB. */
     static int readPieces() {
-        return (int) Math.max(4, HEAP_BYTES / 8 / (MIB / 2));
+        return (int) Math.max(4, HEAP_BYTES / 4 / (MIB / 2));
     }
 
     StorageClusterSpec spec(ObjectNode cluster) {

@@ -188,8 +188,11 @@ record ServeSettings(
             return Optional.empty();
         }
         if (id.isEmpty() || secret.isEmpty()) {
-            throw Failure.usage(id.or(() -> secret).orElseThrow().name() + " is set, but "
-                    + (id.isEmpty() ? "MOORAGE_ACCESS_KEY" : "MOORAGE_SECRET_KEY")
+            String given = id.or(() -> secret).orElseThrow().name();
+            throw Failure.usage(given + " is set, but "
+                    + (given.contains("MINIO_")
+                            ? (id.isEmpty() ? "MINIO_ROOT_USER" : "MINIO_ROOT_PASSWORD")
+                            : (id.isEmpty() ? "MOORAGE_ACCESS_KEY" : "MOORAGE_SECRET_KEY"))
                     + " is not; set both, or neither for a random key");
         }
         Optional<String> problem =

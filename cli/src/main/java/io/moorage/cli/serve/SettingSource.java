@@ -26,8 +26,9 @@ final class SettingSource {
         }
 
         List<String> items() {
+            // The list form of a Compose file passes quotes on.
             return Pattern.compile("[,\\s]+")
-                    .splitAsStream(text)
+                    .splitAsStream(text.replaceFirst("^([\"'])(.*)\\1$", "$2"))
                     .filter(item -> !item.isEmpty())
                     .toList();
         }

@@ -160,6 +160,8 @@ class ServeSettingsTest {
 
         assertThat(settings.key()).contains(new AccessKey("app", "tcp://pässword"));
         assertThat(settings.buckets()).map(BucketSetting::options).containsExactly("", ":download", ":download:upload");
+        assertThat(settings.buckets().get(2).policy())
+                .contains("[\"s3:AbortMultipartUpload\",\"s3:DeleteObject\",\"s3:GetObject\",");
         assertThat(settings.s3Domains()).contains("s3.example.org");
         assertThat(settings.environment())
                 .containsEntry("MOORAGE_S3_REGION", "eu")

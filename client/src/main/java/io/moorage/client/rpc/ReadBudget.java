@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Bounds the memory of one client for downloads: data that was requested and that no reader has taken yet, in pieces of
  * {@link #PIECE_BYTES}. Every download waits in line for its first piece. It gets more, to read ahead, only
- * while at least a quarter of all pieces is free, so that many slow readers cost one piece each. Thread-safe.
+ * while half of all pieces are free, so that the other half serves as many slow readers. Thread-safe.
  */
 public final class ReadBudget {
     public static final int PIECE_BYTES = 512 * 1024;
@@ -20,7 +20,7 @@ public final class ReadBudget {
     /** @param pieces at least 4 */
     public ReadBudget(int pieces) {
         this.pieces = new Semaphore(pieces, true);
-        this.reserve = pieces / 4;
+        this.reserve = pieces / 2;
     }
 
     /**

@@ -100,11 +100,14 @@ public final class StoredReader implements ExtentDecoder.Source {
 
         Deque<PendingRead> reads = new ArrayDeque<>();
         ByteSink sink = BufferOutputStream.of(out);
+        if (rest.remaining() == 0) {
+            return;
+        }
+        budget.take(BUDGET_TIMEOUT);
+        // The first piece is kept to the end, so that others cannot cut this download short. The oldest read uses it.
         try {
             while (rest.remaining() > 0 || !reads.isEmpty()) {
-
                 if (reads.isEmpty()) {
-                    budget.take(BUDGET_TIMEOUT);
                     if (rest.isNextCold()) {
                         readCold(rest, out);
                         continue;
@@ -115,9 +118,13 @@ public final class StoredReader implements ExtentDecoder.Source {
                     startRead(rest, reads);
                 }
                 reads.peek().transferTo(sink);
-                budget.release(reads.remove().pieces());
+                int pieces = reads.remove().pieces();
+                budget.release(reads.isEmpty() ? pieces - 1 : pieces);
             }
         } finally {
+            if (reads.isEmpty()) {
+                budget.release(1);
+            }
             for (PendingRead read : reads) {
                 read.cancel();
                 budget.release(read.pieces());
@@ -160,7 +167,7 @@ public final class StoredReader implements ExtentDecoder.Source {
         channels.coldTier().noteRead(volume, ranges);
     }
 
-    /** Reads the next bytes from a cold store. Releases the piece that the caller has taken. */
+    /** Reads the next bytes from a cold store. The caller has taken memory for one piece. */
     private void readCold(ExtentRanges rest, OutputStream out) throws IOException {
         int pieces = takeMorePieces(rest, PIECES_PER_COLD_READ);
         try {
@@ -168,7 +175,7 @@ public final class StoredReader implements ExtentDecoder.Source {
             channels.coldTier().transfer(range, out);
             channels.coldTier().noteRead(volume, List.of(range));
         } finally {
-            channels.readBudget().release(pieces);
+            channels.readBudget().release(pieces - 1);
         }
     }
 

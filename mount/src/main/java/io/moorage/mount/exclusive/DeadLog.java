@@ -53,6 +53,13 @@ public final class DeadLog {
         }
     }
 
+    /** Returns how many changes the cluster may lack. */
+    public long unconfirmed() throws IOException {
+        try (ChangeLog log = new ChangeLog(directory, counters, 0)) {
+            return log.unconfirmed();
+        }
+    }
+
     /** Moves the log to the {@link RefusedLogs}. Returns what has become of its changes; empty if the cluster has all. */
     public Optional<String> setAside(String reason) throws IOException {
         try (ChangeLog log = new ChangeLog(directory, counters, 0)) {

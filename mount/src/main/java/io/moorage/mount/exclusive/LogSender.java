@@ -5,6 +5,7 @@ import io.moorage.mount.files.MountContext;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.Waiter;
+import io.moorage.mount.state.LossNote;
 import io.moorage.mount.state.MountCounters.Value;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
@@ -416,6 +417,9 @@ final class LogSender implements Closeable {
                         + RefusedLogs.keep(
                                 mount.directory(), log, mount.settings().source() + ": " + reason);
         loss = new Loss(reason + fate, bytes, count > 0 || !knowsKernel());
+        if (loss.concernsChanges) {
+            LossNote.write(mount.directory(), loss.message);
+        }
         state = State.LOST;
         refusal = null;
         countBytes();

@@ -4,6 +4,7 @@ import io.moorage.mount.budget.DaemonBudget;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.remote.Waiter;
+import io.moorage.mount.state.LossNote;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.MountRequest;
 import java.io.IOException;
@@ -335,6 +336,9 @@ final class WriteBack {
         inodes.unpin(file.inode);
         notifyAll();
         if (!file.inode.usage.isAbandoned()) {
+            if (totalLostBytes == 0 && lostBytes > 0) {
+                LossNote.write(mount.directory(), "the cluster has refused writes: " + refusal.reason());
+            }
             totalLostBytes += lostBytes;
             mount.warnings()
                     .accept(lostBytes + " bytes for inode " + file.inode.id() + " were not stored: "

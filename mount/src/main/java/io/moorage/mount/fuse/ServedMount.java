@@ -19,6 +19,7 @@ import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.MountLease;
 import io.moorage.mount.remote.Transport;
 import io.moorage.mount.remote.Waiter;
+import io.moorage.mount.state.LossNote;
 import io.moorage.mount.state.MountCounters;
 import io.moorage.mount.state.MountCounters.Value;
 import java.io.IOException;
@@ -53,6 +54,9 @@ public final class ServedMount {
     /** What a shared mount could not send after its end. */
     private volatile long bytesLostAtEnd;
 
+    /** What a shared mount has lost under earlier daemons; empty if nothing. */
+    private final String formerLoss;
+
     /**
      * Reads the state that an earlier daemon has left in a directory, if any.
      *
@@ -75,6 +79,7 @@ public final class ServedMount {
         DaemonBudget budget = shared.budget();
         MountClock clock = budget.clock();
         MountCounters counters = new MountCounters(Files.createDirectories(directory));
+        formerLoss = LossNote.read(directory).orElse("");
         MountClient client = new MountClient(
                 settings, facts.stateVersion(), () -> counters.get(Value.SESSION), transport, clock, warnings);
         ChangeIds ids = new ChangeIds(facts.incarnation(), counters);
@@ -126,14 +131,17 @@ public final class ServedMount {
                 mount.facts().readOnlyReason());
     }
 
-    /** Returns what has become of the changes that the mount could not commit, and of which no program knows; empty if there are none. */
+    /** Returns what has become of the changes that the mount could not commit; empty if there are none. */
     public String loss() {
         if (files instanceof ExclusiveFiles exclusive) {
             return exclusive.loss();
         }
-        return bytesLostAtEnd == 0
-                ? ""
-                : "the mount has ended before the cluster took " + bytesLostAtEnd + " bytes of its open files";
+        if (bytesLostAtEnd > 0) {
+            return "the mount has ended before the cluster took " + bytesLostAtEnd + " bytes of its open files";
+        }
+        return files.lostBytes() == 0
+                ? formerLoss
+                : "the cluster has refused " + files.lostBytes() + " bytes that programs had written";
     }
 
     /** Whether the kernel has the mount under this MAJOR:MINOR. It gives the numbers of an unmounted one to the next. */

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class ApiClient implements AutoCloseable {
 
     private static final int MAX_JSON_BYTES = 256 << 20;
+    private static final Duration LOOKUP_TIME = Duration.ofSeconds(2);
 
     /** A successful response. Status 202 means that the server has accepted a change which is not in effect yet. */
     public record Answer<T>(int status, T body) {
@@ -183,6 +185,39 @@ public final class ApiClient implements AutoCloseable {
                 return Optional.empty();
             }
             throw e;
+        }
+    }
+
+    /**
+     * Sends a DELETE of a thing that another may replace under its name. If the outcome is in doubt, it is not sent again: the call succeeds
+     * if the thing is gone, and else fails.
+     *
+     * @param lookup a GET of the thing
+     * @param goneCode the code of the error with which that says that the thing does not exist
+     */
+    public <T> Optional<T> deleteOnce(ApiRequest request, Class<T> type, ApiRequest lookup, String goneCode) {
+        try {
+            return delete(request.notIdempotent(), type);
+        } catch (ApiException doubt) {
+            if (doubt.mayHaveTakenEffect()) {
+                try {
+                    retryingFor(retryTime().compareTo(LOOKUP_TIME) < 0 ? retryTime() : LOOKUP_TIME)
+                            .run(lookup);
+                } catch (ApiException e) {
+                    if (e.code().equals(goneCode)) {
+                        return Optional.empty();
+                    }
+                }
+            }
+            throw doubt;
+        }
+    }
+
+    /** Runs a clean-up, also if this client is closed. It then has connections of its own. */
+    public void cleanUp(Duration retryTime, Consumer<ApiClient> work) {
+        try (ApiClient own =
+                isClosed() ? new ApiClient(source, settings.withRetryTime(retryTime)) : retryingFor(retryTime)) {
+            work.accept(own);
         }
     }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * server to wait. The request's own {@code maxSilence} holds as well, and alone if there are no retries.
  *
  * <p>Two kinds of requests are rightly silent for longer: an upload that a rate limit slows down, and an operation that answers only at
- * its end, such as a restore. When their time is over, another thread asks whether the server is alive and has such a reason.
+ * its end, such as a restore. Shortly before their time is over, another thread asks whether the server is alive and has such a reason.
  * After the constructor, only the thread of the pool changes this object.
  */
 @NullMarked
@@ -33,7 +33,8 @@ final class SilenceLimit {
     private final long headMs;
     private final long bodyMs;
     private long grantedMs;
-    private @Nullable CompletableFuture<Long> inquiry;
+    private CompletableFuture<Long> inquiry = CompletableFuture.completedFuture(0L);
+    private long inquiredForMs = -1;
     private volatile long longestMs;
     private volatile boolean isExceeded;
 
@@ -74,30 +75,26 @@ final class SilenceLimit {
     boolean isOver(long silentMs, boolean hasHead) {
         longestMs = Math.max(longestMs, silentMs);
         long usualMs = hasHead ? bodyMs : headMs;
-        if (silentMs <= Math.max(usualMs, grantedMs)) {
-            return false;
-        }
-        if (!hasHead && (answersAtItsEnd() || request.body().size() != 0)) {
-            if (inquiry == null) {
+        long limitMs = Math.max(usualMs, grantedMs);
+        boolean isInquiryDue = silentMs > limitMs - Math.min(usualMs / 2, MAX_INQUIRY_MS);
+        if (isInquiryDue && !hasHead && (answersAtItsEnd() || request.body().size() != 0)) {
+            if (inquiredForMs != limitMs) {
+                inquiredForMs = limitMs;
                 inquiry = CompletableFuture.supplyAsync(
                                 () -> inquire(silentMs),
                                 task -> WatchedPool.daemon("moorage-limits", task)
                                         .start())
                         .exceptionally(failure -> 0L);
             }
-            if (!inquiry.isDone()) {
-                return false;
-            }
-            grantedMs = inquiry.join();
-            inquiry = null;
+            grantedMs = Math.max(grantedMs, inquiry.getNow(0L));
         }
-        isExceeded = silentMs > grantedMs;
+        isExceeded = silentMs > Math.max(usualMs, grantedMs);
         return isExceeded;
     }
 
     /** Returns the silence that is allowed in all. */
     private long inquire(long silentMs) {
-        Duration time = Duration.ofMillis(Math.min(headMs, MAX_INQUIRY_MS));
+        Duration time = Duration.ofMillis(Math.min(headMs / 2, MAX_INQUIRY_MS));
         if (!answersAtItsEnd()) {
             ApiClient once = client.retryingFor(Duration.ZERO);
             return headMs

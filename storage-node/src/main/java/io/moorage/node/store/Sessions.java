@@ -220,7 +220,7 @@ final class Sessions {
     }
 
     /**
-     * Evicts the oldest large sessions if that of a request has just become one. A client leaves the results of its last batch behind,
+     * Drops the results of the oldest large sessions if that of a request has just become one. A client leaves the results of its last batch behind,
      * which would be a million for all sessions.
      */
     void limitLargeSessions(Transaction transaction, RequestId request) {
@@ -233,8 +233,26 @@ final class Sessions {
                 .map(Map.Entry::getKey)
                 .toList();
         for (ClientId client : large.subList(0, Math.max(0, large.size() - MAX_LARGE_SESSIONS))) {
-            forget(transaction, client);
+            forgetResults(transaction, client);
         }
+    }
+
+    /** One record stays, by which every repeat gets OUTCOME_UNKNOWN. */
+    private void forgetResults(Transaction transaction, ClientId client) {
+        Session session = sessions.get(client);
+        session.acknowledgeBelow(session.results.isEmpty() ? 0 : session.results.lastKey() + 1);
+        for (int slot = 1; slot < session.records; slot++) {
+            transaction.delete(Family.SESSIONS, Keys.session(client.high, client.low, slot));
+        }
+        session.records = 1;
+        transaction.put(
+                Family.SESSIONS,
+                Keys.session(client.high, client.low, 0),
+                record(
+                        0,
+                        session.acknowledgedBelow,
+                        session.lastVersion,
+                        Result.newBuilder().setVolumeId(0).build()));
     }
 
     private void evict(Transaction transaction) {

@@ -127,7 +127,9 @@ class SessionsProperties {
         }
         for (Sessions each : List.of(sessions, Sessions.load(store))) {
             assertThat(replay(each, request(0, 1, 1))).isEqualTo("version 1");
-            assertThat(replay(each, request(1, 1, 1))).isEqualTo("new");
+            assertThat(replay(each, request(1, 1, 1))).isEqualTo("unknown");
+            assertThat(replay(each, request(1, 16, 1))).isEqualTo("unknown");
+            assertThat(replay(each, request(1, 17, 17))).isEqualTo("new");
             assertThat(replay(each, request(2, 1, 1))).isEqualTo("version 18");
         }
     }
