@@ -1,5 +1,6 @@
 package io.moorage.cli;
 
+import java.util.stream.Stream;
 import io.moorage.cli.serve.ImageDirectory;
 import io.moorage.cli.serve.MinioCommandLine;
 import io.moorage.cli.serve.ServedCluster;
@@ -38,7 +39,12 @@ public final class ImageCommand {
     static List<String> complete(List<String> given, Map<String, String> environment) {
         if (given.size() > 1 && given.get(0).equals("minio")) {
             // MinIO's image accepts the name of its program before the command.
-            return given.subList(1, given.size());
+            return complete(given.subList(1, given.size()), environment);
+        }
+        int server = given.indexOf("server");
+        if (server > 0 && given.get(0).matches("--(quiet|anonymous|certs-dir.*)")) {
+            // MinIO also takes these options before the command.
+            return Stream.of(List.of("server"), given.subList(0, server), given.subList(server + 1, given.size())).flatMap(List::stream).toList();
         }
         if (!given.isEmpty()) {
             return given;

@@ -36,7 +36,7 @@ final class ClusterProbe implements DeadMounts.Sessions, AutoCloseable {
         this.settings = settings;
         this.ticked = ticked;
         this.transport = new HttpTransport(settings.volume(), budget.responses());
-        this.client = new MountClient(settings, 0, () -> 0, transport, budget.clock(), warning -> {});
+        this.client = new MountClient(settings, 0, 0, () -> 0, transport, budget.clock(), warning -> {});
         ticked.add(transport);
     }
 

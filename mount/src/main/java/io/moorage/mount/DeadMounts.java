@@ -1,5 +1,7 @@
 package io.moorage.mount;
 
+import io.moorage.mount.state.MountCounters;
+import io.moorage.mount.linux.Errno;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.moorage.mount.control.MountSettings;
@@ -125,6 +127,9 @@ public final class DeadMounts {
             if (obstacle.isPresent() && mayContinue && DeadLog.isIn(dead)) {
                 leave(dead, former, notices);
             } else if (obstacle.isPresent()) {
+                if (isSameSource && former.exclusiveHolder().isEmpty() && former.access().equals(next.access())) {
+                    freeLocks(dead, sessions);
+                }
                 giveUp(dead, obstacle.get()).ifPresent(loss -> notices.accept(new Notice(loss, true)));
             }
             if (!former.boot().isEmpty() && !former.boot().equals(next.boot())) {
@@ -135,6 +140,18 @@ public final class DeadMounts {
             }
         }
         next.writeTo(Files.createDirectories(target));
+    }
+
+    /** Ends the session of a dead shared mount, for whose locks its successor would wait. */
+    private static void freeLocks(Path dead, Sessions sessions) throws IOException {
+        long session = new MountCounters(dead).get(MountCounters.Value.SESSION);
+        try {
+            if (session != 0) {
+                sessions.close(session);
+            }
+        } catch (Errno e) {
+            LOG.info("The session {} of a dead mount was not closed, and will expire: {}", session, e.reason());
+        }
     }
 
     /** Leaves a log for its own command. The first mount that cannot send its changes is told of them as of a loss. */

@@ -196,14 +196,15 @@ public final class MountHolder implements AutoCloseable {
             }
             KernelMounts.unmount(path, true);
         }
-        boolean readOnly = settings.readOnly() || !info.getReadOnlyReason().isEmpty();
+        // The cluster refuses a new exclusive mount that may not write. One that continues waits for its grant.
+        String readOnlyReason = settings.isExclusive() ? "" : info.getReadOnlyReason();
+        boolean readOnly = settings.readOnly() || !readOnlyReason.isEmpty();
         Descriptor connection = KernelMounts.mount(settings.source(), path, readOnly, settings.allowOther());
         MountFacts facts = new MountFacts(
                 UUID.randomUUID().toString().replace("-", ""),
                 KernelMounts.at(path).map(KernelMounts.Mounted::device).orElse(""),
                 info.getRoot().getPosix().getFileId(),
-                info.getStateVersion(),
-                info.getReadOnlyReason());
+                info.getStateVersion(), readOnlyReason, info.getVolumeEpoch());
         Held mount = new Held(settings, facts, connection);
         held.put(facts.incarnation(), mount);
         return mount;

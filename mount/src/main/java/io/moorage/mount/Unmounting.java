@@ -29,12 +29,7 @@ public final class Unmounting {
      * @throws MountException unless all changes are known to be committed. Its message says whether the path is still mounted
      */
     public static void unmount(Path path, Path stateDirectory, boolean givesUp) throws MountException, IOException {
-        KernelMounts.Mounted mounted = KernelMounts.at(path)
-                .filter(top -> top.type().equals(KernelMounts.TYPE))
-                .orElseThrow(() -> new MountException(
-                        Kind.NOT_FOUND,
-                        "no volume is mounted at " + path + "; `findmnt -t " + KernelMounts.TYPE
-                                + "` lists the mounts"));
+        KernelMounts.Mounted mounted = requireMount(path);
         DaemonCalls daemon = new DaemonCalls(stateDirectory);
         try (UnixSocket events = connect(daemon, path)) {
             new ControlMessage(ControlMessage.FOLLOW, mounted.device()).send(events);
@@ -59,6 +54,14 @@ public final class Unmounting {
             }
             awaitEnd(events, incarnation, path);
         }
+    }
+
+    public static KernelMounts.Mounted requireMount(Path path) throws MountException, IOException {
+        return KernelMounts.at(path)
+                .filter(top -> top.type().equals(KernelMounts.TYPE))
+                .orElseThrow(() -> new MountException(
+                        Kind.NOT_FOUND,
+                        "no volume is mounted at " + path + "; `findmnt -t " + KernelMounts.TYPE + "` lists the mounts"));
     }
 
     private static UnixSocket connect(DaemonCalls daemon, Path path) throws MountException, IOException {

@@ -109,7 +109,11 @@ final class ExtentPlacement {
     boolean hasRoom(VolumeRef volume, CallOptions options) {
         directory.refresh();
         ClusterSnapshot cluster = directory.recentSnapshot();
-        Optional<GroupSnapshot> home = cluster.group(volume.group());
+        if (cluster.nodes().size() == 1) {
+// Its last report may be older than its refusal.
+return false;
+}
+Optional<GroupSnapshot> home = cluster.group(volume.group());
         if (home.isEmpty() || !home.get().hasFullMajority()) {
             return home.isPresent();
         }

@@ -10,9 +10,10 @@ import org.jspecify.annotations.NullMarked;
  * @param rootId file id of the mounted directory
  * @param stateVersion the version of an earlier state; 0 for the present one
  * @param readOnlyReason why the cluster refuses writes; empty if it accepts them
+ * @param volumeEpoch tells the volume from a later one of its name; 0 if the cluster does not say
  */
 @NullMarked
-public record MountFacts(String incarnation, String device, long rootId, long stateVersion, String readOnlyReason) {
+public record MountFacts(String incarnation, String device, long rootId, long stateVersion, String readOnlyReason, long volumeEpoch) {
     public MountFacts {
         if (!incarnation.matches("[0-9a-f]{32}")) {
             throw new IllegalArgumentException("the incarnation '" + incarnation + "' is not 32 hexadecimal digits");

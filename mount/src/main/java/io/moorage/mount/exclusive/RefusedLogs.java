@@ -22,6 +22,7 @@ import org.slf4j.LoggerFactory;
 final class RefusedLogs {
     private static final Logger LOG = LoggerFactory.getLogger(RefusedLogs.class);
     private static final int MAX_LOGS = 20;
+private static final String LIST = "changes.txt";
 
     private RefusedLogs() {}
 
@@ -33,13 +34,17 @@ final class RefusedLogs {
             if (Files.notExists(target)) {
                 Files.createDirectories(all);
                 Files.move(mountDirectory.resolve(ChangeLog.DIRECTORY), target);
-                describe(log, reason, target.resolve("changes.txt"));
+                describe(log, reason, target.resolve(LIST));
                 deleteOldest(all);
             }
         } catch (IOException e) {
             LOG.error("Cannot keep the log of {} in {}", mountDirectory, target, e);
         }
-        return Files.isDirectory(target) ? "are kept in " + target : "cannot be kept in " + target;
+        if (!Files.isDirectory(target)) {
+            return "cannot be kept in " + target;
+        }
+        boolean hasList = target.resolve(LIST).toFile().length() > 0;
+        return "are kept in " + target + (hasList ? "" : ", but their list could not be written there");
     }
 
     private static void describe(ChangeLog log, String reason, Path file) throws IOException {

@@ -61,6 +61,7 @@ public final class MountClient {
 
     private final MountSettings settings;
     private final long stateVersion;
+private final long volumeEpoch;
     private final LongSupplier session;
     private final Transport transport;
     private final MountClock clock;
@@ -76,13 +77,13 @@ public final class MountClient {
     /** The session is sent with all calls that name none: reads need it for unlinked files. */
     public MountClient(
             MountSettings settings,
-            long stateVersion,
-            LongSupplier session,
+            long stateVersion, long volumeEpoch, LongSupplier session,
             Transport transport,
             MountClock clock,
             Consumer<String> warnings) {
         this.settings = settings;
         this.stateVersion = stateVersion;
+this.volumeEpoch = volumeEpoch;
         this.session = session;
         this.transport = transport;
         this.clock = clock;
@@ -123,7 +124,7 @@ public final class MountClient {
 
     /** Returns the response, also if it has an error. */
     MountResponse exchange(Waiter waiter, MountRequest.Builder request, @Nullable Payload payload, Receiver receiver) {
-        request.setRoot(settings.directory()).setStateVersion(stateVersion);
+        request.setRoot(settings.directory()).setStateVersion(stateVersion).setVolumeEpoch(volumeEpoch);
         if (request.getSession() == 0) {
             request.setSession(session.getAsLong());
         }

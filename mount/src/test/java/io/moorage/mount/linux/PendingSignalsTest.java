@@ -22,4 +22,12 @@ class PendingSignalsTest {
         assertThat(pending("0000000000000100", "0000000000004002"))
                 .isEqualTo(PendingSignals.KILL | PendingSignals.STOP_REQUESTS);
     }
+
+
+    @Test
+    void aSignalThatDumpsCoreIsFatalUnlessItIsCaught() {
+        assertThat(PendingSignals.in("ShdPnd:\t0000000000000020\n") & PendingSignals.KILL).isNotZero();
+        assertThat(PendingSignals.in("ShdPnd:\t0000000008010020\nSigCgt:\t0000000000000020\n") & PendingSignals.KILL).isZero();
+    }
+
 }

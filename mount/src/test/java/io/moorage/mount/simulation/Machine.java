@@ -176,7 +176,7 @@ final class Machine implements MountClock, Executor, Transport {
         long rootId = settings.isExclusive()
                 ? world.cluster.entry(HELD).orElseThrow().getPosix().getFileId()
                 : TreePaths.ROOT_ID;
-        MountFacts facts = new MountFacts(String.format("%016x%016x", number + 1, incarnation), "", rootId, 0, "");
+        MountFacts facts = new MountFacts(String.format("%016x%016x", number + 1, incarnation), "", rootId, 0, "", 0);
         DaemonBudget budget = new DaemonBudget(this, this);
         budget.exclusiveMounts().set(Math.max(0, exclusiveMounts - 1));
         ServedMount.Shared shared = new ServedMount.Shared(budget, new MetadataCache(), metrics);

@@ -71,12 +71,25 @@ public final class ExtentReader {
                     ByteBuf chunk = part == room ? memory : memory.slice(start + done, part);
                     int crc = verify(chunk.nioBuffer(0, part), from, trailer);
                     chunk.setIndex(Math.max(0, offset - from), Math.min(from + part, end) - from);
-                    sink.accept(chunk, chunk.readableBytes() == part ? crc : Crc32c.of(chunk.nioBuffer()));
+                    lend(chunk, part, chunk.readableBytes() == part ? crc : Crc32c.of(chunk.nioBuffer()), sink);
                     from += part;
                 }
             } finally {
                 memory.release();
             }
+        }
+    }
+
+    /** A sink that retains a few bytes must not pin their whole blocks, which no budget counts. */
+    private static void lend(ByteBuf bytes, int blocksBytes, int crc32c, Sink sink) throws IOException {
+        int length = bytes.readableBytes();
+        ByteBuf lent = length < blocksBytes - blocksBytes / 4
+                ? BulkMessage.BUFFERS.directBuffer(length, length).writeBytes(bytes)
+                : bytes.retain();
+        try {
+            sink.accept(lent, crc32c);
+        } finally {
+            lent.release();
         }
     }
 

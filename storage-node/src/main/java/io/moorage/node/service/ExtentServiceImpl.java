@@ -1,5 +1,6 @@
 package io.moorage.node.service;
 
+import io.moorage.protocol.v1.ErrorCode;
 import com.google.protobuf.ByteString;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -121,6 +122,8 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
                 call.onCompleted();
             } catch (GrpcCalls.ClientGoneException e) {
                 // The call has ended already.
+            } catch (OutOfMemoryError e) {
+                call.onError(CallErrors.toStatus(Refusal.of(ErrorCode.ERROR_CODE_SLOW_DOWN, "the node has no free buffer; try again in a moment")));
             } catch (IOException | RuntimeException e) {
                 call.onError(CallErrors.toStatus(e));
             }

@@ -57,7 +57,10 @@ final class MountOperations {
         MountedFiles.checkMountable(volume.spec, volume.tree != null && !volume.tree.getBuilding());
         long changesBefore = context.transaction.changes();
         try {
-            MountResponse.Builder response = new Call(volume, command).run();
+            if (context.format() >= StoreFormat.DORMANT_SESSIONS) {
+MountedFiles.checkEpoch(command.getCall(), volume.createdAtMs);
+}
+MountResponse.Builder response = new Call(volume, command).run();
             if (context.format() >= StoreFormat.RULES) {
                 response.addAllChangedKeys(context.mountedKeys);
             }

@@ -324,4 +324,15 @@ final class MountedFiles {
         }
         return file.isUnlinked() ? described : described.setKey(file.key).setName(TreePaths.name(file.key));
     }
+
+
+    /** A volume that has taken the name of another gives the same ids to other files. */
+    static void checkEpoch(MountRequest call, long createdAtMs) {
+        if (call.getVolumeEpoch() != 0 && call.getVolumeEpoch() != createdAtMs) {
+            throw new MountRefusal(
+                    MountError.MOUNT_ERROR_STALE,
+                    "the mounted volume was deleted, and another has its name now; mount again to use that");
+        }
+    }
+
 }

@@ -56,7 +56,7 @@ public final class FuseTarget implements FuzzTarget {
     private static final int ROOT = 1;
     private static final int FILE = 2;
     private static final int FILE_BYTES = 100;
-    private static final MountFacts FACTS = new MountFacts("0".repeat(32), "0:1", ROOT, 0, "");
+    private static final MountFacts FACTS = new MountFacts("0".repeat(32), "0:1", ROOT, 0, "", 0);
     private static final MountSettings SETTINGS = new MountSettings(
             "fuzz", Path.of("/fuzz"), new ApiAccess("memory:", "", ""), "v", "", "", false, false, false, "", Map.of());
 
