@@ -1,6 +1,5 @@
 package io.moorage.cli;
 
-import java.util.stream.Stream;
 import io.moorage.cli.serve.ImageDirectory;
 import io.moorage.cli.serve.MinioCommandLine;
 import io.moorage.cli.serve.ServedCluster;
@@ -9,6 +8,7 @@ import java.lang.invoke.MethodType;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -44,7 +44,9 @@ public final class ImageCommand {
         int server = given.indexOf("server");
         if (server > 0 && given.get(0).matches("--(quiet|anonymous|certs-dir.*)")) {
             // MinIO also takes these options before the command.
-            return Stream.of(List.of("server"), given.subList(0, server), given.subList(server + 1, given.size())).flatMap(List::stream).toList();
+            return Stream.of(List.of("server"), given.subList(0, server), given.subList(server + 1, given.size()))
+                    .flatMap(List::stream)
+                    .toList();
         }
         if (!given.isEmpty()) {
             return given;

@@ -1,12 +1,12 @@
 package io.moorage.mount;
 
-import io.moorage.mount.state.MountCounters;
-import io.moorage.mount.linux.Errno;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.exclusive.DeadLog;
+import io.moorage.mount.linux.Errno;
 import io.moorage.mount.state.LossNote;
+import io.moorage.mount.state.MountCounters;
 import io.moorage.mount.state.MountIdentity;
 import io.moorage.protocol.v1.LogProgress;
 import java.io.IOException;
@@ -127,7 +127,9 @@ public final class DeadMounts {
             if (obstacle.isPresent() && mayContinue && DeadLog.isIn(dead)) {
                 leave(dead, former, notices);
             } else if (obstacle.isPresent()) {
-                if (isSameSource && former.exclusiveHolder().isEmpty() && former.access().equals(next.access())) {
+                if (isSameSource
+                        && former.exclusiveHolder().isEmpty()
+                        && former.access().equals(next.access())) {
                     freeLocks(dead, sessions);
                 }
                 giveUp(dead, obstacle.get()).ifPresent(loss -> notices.accept(new Notice(loss, true)));

@@ -204,7 +204,9 @@ public final class MountHolder implements AutoCloseable {
                 UUID.randomUUID().toString().replace("-", ""),
                 KernelMounts.at(path).map(KernelMounts.Mounted::device).orElse(""),
                 info.getRoot().getPosix().getFileId(),
-                info.getStateVersion(), readOnlyReason, info.getVolumeEpoch());
+                info.getStateVersion(),
+                readOnlyReason,
+                info.getVolumeEpoch());
         Held mount = new Held(settings, facts, connection);
         held.put(facts.incarnation(), mount);
         return mount;

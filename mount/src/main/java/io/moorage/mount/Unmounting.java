@@ -61,7 +61,8 @@ public final class Unmounting {
                 .filter(top -> top.type().equals(KernelMounts.TYPE))
                 .orElseThrow(() -> new MountException(
                         Kind.NOT_FOUND,
-                        "no volume is mounted at " + path + "; `findmnt -t " + KernelMounts.TYPE + "` lists the mounts"));
+                        "no volume is mounted at " + path + "; `findmnt -t " + KernelMounts.TYPE
+                                + "` lists the mounts"));
     }
 
     private static UnixSocket connect(DaemonCalls daemon, Path path) throws MountException, IOException {

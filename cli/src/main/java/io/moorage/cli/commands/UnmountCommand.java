@@ -44,7 +44,7 @@ public final class UnmountCommand extends CliCommand {
         }
         try {
             Path target = KernelMounts.canonical(path);
-Unmounting.requireMount(target);
+            Unmounting.requireMount(target);
             Unmounting.unmount(target, MountCommand.stateDirectoryOf(session, stateDirectory, target), force);
             session.printAnswer(
                     Map.of("unmounted", target.toString()),

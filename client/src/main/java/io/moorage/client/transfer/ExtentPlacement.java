@@ -110,10 +110,10 @@ final class ExtentPlacement {
         directory.refresh();
         ClusterSnapshot cluster = directory.recentSnapshot();
         if (cluster.nodes().size() == 1) {
-// Its last report may be older than its refusal.
-return false;
-}
-Optional<GroupSnapshot> home = cluster.group(volume.group());
+            // Its last report may be older than its refusal.
+            return false;
+        }
+        Optional<GroupSnapshot> home = cluster.group(volume.group());
         if (home.isEmpty() || !home.get().hasFullMajority()) {
             return home.isPresent();
         }

@@ -22,7 +22,6 @@ public record NodesPage(List<NodeStatus> nodes, List<GroupInfo> groups, boolean 
         this(nodes, groups, false);
     }
 
-
     /** Returns the replicas of a group that are on a node. There are two while one replaces the other. */
     public static List<GroupInfo.Member> on(GroupInfo group, NodeStatus node) {
         return group.members().stream()

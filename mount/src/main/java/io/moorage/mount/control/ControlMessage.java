@@ -156,7 +156,8 @@ public final class ControlMessage {
                 .put("device", facts.device())
                 .put("rootId", facts.rootId())
                 .put("stateVersion", facts.stateVersion())
-                .put("readOnlyReason", facts.readOnlyReason()).put("volumeEpoch", facts.volumeEpoch());
+                .put("readOnlyReason", facts.readOnlyReason())
+                .put("volumeEpoch", facts.volumeEpoch());
     }
 
     public ControlMessage with(MountStatus status) {
@@ -197,7 +198,12 @@ public final class ControlMessage {
 
     public MountFacts facts() {
         return new MountFacts(
-                get("incarnation"), get("device"), number("rootId"), number("stateVersion"), get("readOnlyReason"), number("volumeEpoch"));
+                get("incarnation"),
+                get("device"),
+                number("rootId"),
+                number("stateVersion"),
+                get("readOnlyReason"),
+                number("volumeEpoch"));
     }
 
     public MountStatus status() {

@@ -13,7 +13,8 @@ import org.jspecify.annotations.NullMarked;
  * @param volumeEpoch tells the volume from a later one of its name; 0 if the cluster does not say
  */
 @NullMarked
-public record MountFacts(String incarnation, String device, long rootId, long stateVersion, String readOnlyReason, long volumeEpoch) {
+public record MountFacts(
+        String incarnation, String device, long rootId, long stateVersion, String readOnlyReason, long volumeEpoch) {
     public MountFacts {
         if (!incarnation.matches("[0-9a-f]{32}")) {
             throw new IllegalArgumentException("the incarnation '" + incarnation + "' is not 32 hexadecimal digits");

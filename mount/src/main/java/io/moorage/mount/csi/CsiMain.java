@@ -94,11 +94,11 @@ public final class CsiMain {
     private void startPlugin() throws IOException, MountException, InterruptedException {
         Succession succession = awaitTurn(Role.PLUGIN);
         UntoldLosses losses = new UntoldLosses();
-MountHolder holder = MountHolder.open(stateDirectory(), new MountHolder.Listener() {
-@Override
-public void lostChanges(MountSettings mount, String message) {
-losses.add(mount, message);
-}
+        MountHolder holder = MountHolder.open(stateDirectory(), new MountHolder.Listener() {
+            @Override
+            public void lostChanges(MountSettings mount, String message) {
+                losses.add(mount, message);
+            }
 
             @Override
             public void warning(MountSettings mount, String message) {

@@ -48,10 +48,10 @@ final class PodMounts {
     private static final Duration HOLDER_PATIENCE = Duration.ofSeconds(20);
 
     /** The kubelet gives a call two minutes. */
-private static final Duration DRAIN_PATIENCE = Duration.ofSeconds(60);
+    private static final Duration DRAIN_PATIENCE = Duration.ofSeconds(60);
 
-private final MountHolder holder;
-private final UntoldLosses losses;
+    private final MountHolder holder;
+    private final UntoldLosses losses;
     private final Path directory;
     private final FsGroups fsGroups = new FsGroups();
 
@@ -64,7 +64,7 @@ private final UntoldLosses losses;
 
     /** Takes over the mounts that an earlier plugin has left in the directory. */
     PodMounts(MountHolder holder, UntoldLosses losses, Path directory) throws IOException {
-this.losses = losses;
+        this.losses = losses;
         this.holder = holder;
         this.directory = Files.createDirectories(directory).toRealPath();
         removeUnused();
@@ -100,9 +100,9 @@ this.losses = losses;
             fsGroups.await(target, FS_GROUP_PATIENCE);
         } catch (IOException e) {
             unmount(target);
-throw e;
-}
-losses.report(wanted);
+            throw e;
+        }
+        losses.report(wanted);
     }
 
     /** Retries {@link #bind} while another exclusive mount holds the directory, for up to {@link #HOLDER_PATIENCE}. */
@@ -235,22 +235,25 @@ losses.report(wanted);
     }
 
     /**
- * Unmounts and removes the target, after waiting for the changes of an exclusive mount: a drained machine may be switched off as soon as
- * its pods are gone. It continues without the daemon or the cluster, and also works for a lost mount.
- */
-void unpublish(Path target) throws IOException {
-Optional<Mounted> present = KernelMounts.at(target);
-Optional<MountSettings> mount = present.isEmpty() ? Optional.empty() : held(present.get());
-if (mount.isPresent() && mount.get().isExclusive()) {
-String problem = holder.drain(mount.get().id(), Waiter.upTo(DRAIN_PATIENCE));
-if (!problem.isEmpty()) {
-LOG.warn("A pod leaves {} before the cluster has all its changes: {}", mount.get().source(), problem);
-}
-}
-unmount(target);
-}
+     * Unmounts and removes the target, after waiting for the changes of an exclusive mount: a drained machine may be switched off as soon as
+     * its pods are gone. It continues without the daemon or the cluster, and also works for a lost mount.
+     */
+    void unpublish(Path target) throws IOException {
+        Optional<Mounted> present = KernelMounts.at(target);
+        Optional<MountSettings> mount = present.isEmpty() ? Optional.empty() : held(present.get());
+        if (mount.isPresent() && mount.get().isExclusive()) {
+            String problem = holder.drain(mount.get().id(), Waiter.upTo(DRAIN_PATIENCE));
+            if (!problem.isEmpty()) {
+                LOG.warn(
+                        "A pod leaves {} before the cluster has all its changes: {}",
+                        mount.get().source(),
+                        problem);
+            }
+        }
+        unmount(target);
+    }
 
-private synchronized void unmount(Path target) throws IOException {
+    private synchronized void unmount(Path target) throws IOException {
         fsGroups.cancel(target);
         if (remove(target)) {
             LOG.info("Unmounted {}", target);

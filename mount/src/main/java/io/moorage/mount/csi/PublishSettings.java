@@ -101,10 +101,10 @@ final class PublishSettings {
     }
 
     static String namespaceOf(MountSettings mount) {
-return mount.labels().getOrDefault(NAMESPACE, "");
-}
+        return mount.labels().getOrDefault(NAMESPACE, "");
+    }
 
-/** Returns whether both show the same files in the same way. */
+    /** Returns whether both show the same files in the same way. */
     static boolean isSameView(MountSettings one, MountSettings other) {
         return one.source().equals(other.source())
                 && one.readOnly() == other.readOnly()

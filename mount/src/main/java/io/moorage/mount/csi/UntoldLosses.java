@@ -1,10 +1,10 @@
 package io.moorage.mount.csi;
 
-import org.jspecify.annotations.NullMarked;
-import com.github.benmanes.caffeine.cache.Caffeine;
-import io.moorage.mount.control.MountSettings;
-import io.grpc.Status;
 import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.grpc.Status;
+import io.moorage.mount.control.MountSettings;
+import org.jspecify.annotations.NullMarked;
 
 /** Keeps what mounts of this machine have lost until a pod of the same namespace and source gets it as an event. Thread-safe. */
 @NullMarked
@@ -15,7 +15,8 @@ final class UntoldLosses {
         }
     }
 
-    private final Cache<Claim, String> messages = Caffeine.newBuilder().maximumSize(1000).build();
+    private final Cache<Claim, String> messages =
+            Caffeine.newBuilder().maximumSize(1000).build();
 
     void add(MountSettings mount, String message) {
         messages.put(Claim.of(mount), message);
@@ -25,7 +26,9 @@ final class UntoldLosses {
     void report(MountSettings mount) {
         String message = messages.asMap().remove(Claim.of(mount));
         if (message != null) {
-            throw CsiCalls.failure(Status.DATA_LOSS, "an earlier mount on this machine has lost changes that were not synced: " + message);
+            throw CsiCalls.failure(
+                    Status.DATA_LOSS,
+                    "an earlier mount on this machine has lost changes that were not synced: " + message);
         }
     }
 }

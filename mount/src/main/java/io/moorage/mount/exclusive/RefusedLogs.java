@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class RefusedLogs {
     private static final Logger LOG = LoggerFactory.getLogger(RefusedLogs.class);
     private static final int MAX_LOGS = 20;
-private static final String LIST = "changes.txt";
+    private static final String LIST = "changes.txt";
 
     private RefusedLogs() {}
 

@@ -81,7 +81,13 @@ public final class ServedMount {
         MountCounters counters = new MountCounters(Files.createDirectories(directory));
         formerLoss = LossNote.read(directory).orElse("");
         MountClient client = new MountClient(
-                settings, facts.stateVersion(), facts.volumeEpoch(), () -> counters.get(Value.SESSION), transport, clock, warnings);
+                settings,
+                facts.stateVersion(),
+                facts.volumeEpoch(),
+                () -> counters.get(Value.SESSION),
+                transport,
+                clock,
+                warnings);
         ChangeIds ids = new ChangeIds(facts.incarnation(), counters);
         mount = new MountContext(
                 settings,

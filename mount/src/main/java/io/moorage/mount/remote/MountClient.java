@@ -61,7 +61,7 @@ public final class MountClient {
 
     private final MountSettings settings;
     private final long stateVersion;
-private final long volumeEpoch;
+    private final long volumeEpoch;
     private final LongSupplier session;
     private final Transport transport;
     private final MountClock clock;
@@ -77,13 +77,15 @@ private final long volumeEpoch;
     /** The session is sent with all calls that name none: reads need it for unlinked files. */
     public MountClient(
             MountSettings settings,
-            long stateVersion, long volumeEpoch, LongSupplier session,
+            long stateVersion,
+            long volumeEpoch,
+            LongSupplier session,
             Transport transport,
             MountClock clock,
             Consumer<String> warnings) {
         this.settings = settings;
         this.stateVersion = stateVersion;
-this.volumeEpoch = volumeEpoch;
+        this.volumeEpoch = volumeEpoch;
         this.session = session;
         this.transport = transport;
         this.clock = clock;

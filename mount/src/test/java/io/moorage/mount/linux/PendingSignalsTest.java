@@ -23,11 +23,11 @@ class PendingSignalsTest {
                 .isEqualTo(PendingSignals.KILL | PendingSignals.STOP_REQUESTS);
     }
 
-
     @Test
     void aSignalThatDumpsCoreIsFatalUnlessItIsCaught() {
-        assertThat(PendingSignals.in("ShdPnd:\t0000000000000020\n") & PendingSignals.KILL).isNotZero();
-        assertThat(PendingSignals.in("ShdPnd:\t0000000008010020\nSigCgt:\t0000000000000020\n") & PendingSignals.KILL).isZero();
+        assertThat(PendingSignals.in("ShdPnd:\t0000000000000020\n") & PendingSignals.KILL)
+                .isNotZero();
+        assertThat(PendingSignals.in("ShdPnd:\t0000000008010020\nSigCgt:\t0000000000000020\n") & PendingSignals.KILL)
+                .isZero();
     }
-
 }

@@ -1,9 +1,9 @@
 package io.moorage.mount.simulation;
 
-import com.google.common.collect.Lists;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import io.moorage.mount.linux.Errno;
 import io.moorage.protocol.FileModes;
@@ -215,7 +215,10 @@ final class ExclusiveWorkload extends Workload {
                     : e.number() == Errno.EDQUOT && (hasQuota || world.has(MountSimulation.Fault.REFUSALS));
             hasLostLease |= isLoss;
             assertThat(isLoss || (mayBeRefused && isRefusal))
-                    .as("a fault explains %s after the warnings %s", Errno.nameOf(e.number()), Lists.reverse(holder.warnings).stream().limit(3).toList())
+                    .as(
+                            "a fault explains %s after the warnings %s",
+                            Errno.nameOf(e.number()),
+                            Lists.reverse(holder.warnings).stream().limit(3).toList())
                     .isTrue();
         }
     }

@@ -140,7 +140,7 @@ final class SimulatedCluster implements AutoCloseable {
                 .setHolder(HOLDER)
                 .setCall(request.toBuilder().setBatch(BatchCall.getDefaultInstance()))
                 .build();
-        
+
         MountResponse answer = responseTo(empty.toBuilder());
         int offset = 0;
         for (DeferredChange change : request.getBatch().getChangesList()) {
@@ -174,9 +174,9 @@ final class SimulatedCluster implements AutoCloseable {
     private MountResponse responseTo(MountCommand.Builder command) {
         Result result = apply(Command.newBuilder().setMount(command));
         if (result.getFailure().getCode() == ErrorCode.ERROR_CODE_SLOW_DOWN) {
-return LATER.response();
-}
-return result.hasFailure() ? refusalOf(result) : VolumeMounts.responseOf(result);
+            return LATER.response();
+        }
+        return result.hasFailure() ? refusalOf(result) : VolumeMounts.responseOf(result);
     }
 
     private static MountResponse refusalOf(Result result) {

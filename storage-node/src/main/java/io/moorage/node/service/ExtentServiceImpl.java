@@ -1,6 +1,5 @@
 package io.moorage.node.service;
 
-import io.moorage.protocol.v1.ErrorCode;
 import com.google.protobuf.ByteString;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -23,6 +22,7 @@ import io.moorage.protocol.v1.CheckReferencesRequest;
 import io.moorage.protocol.v1.CheckReferencesResponse;
 import io.moorage.protocol.v1.DiscardExtentsRequest;
 import io.moorage.protocol.v1.DiscardExtentsResponse;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentServiceGrpc;
 import io.moorage.protocol.v1.FindMissingRequest;
@@ -123,7 +123,8 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
             } catch (GrpcCalls.ClientGoneException e) {
                 // The call has ended already.
             } catch (OutOfMemoryError e) {
-                call.onError(CallErrors.toStatus(Refusal.of(ErrorCode.ERROR_CODE_SLOW_DOWN, "the node has no free buffer; try again in a moment")));
+                call.onError(CallErrors.toStatus(Refusal.of(
+                        ErrorCode.ERROR_CODE_SLOW_DOWN, "the node has no free buffer; try again in a moment")));
             } catch (IOException | RuntimeException e) {
                 call.onError(CallErrors.toStatus(e));
             }

@@ -58,9 +58,9 @@ final class MountOperations {
         long changesBefore = context.transaction.changes();
         try {
             if (context.format() >= StoreFormat.DORMANT_SESSIONS) {
-MountedFiles.checkEpoch(command.getCall(), volume.createdAtMs);
-}
-MountResponse.Builder response = new Call(volume, command).run();
+                MountedFiles.checkEpoch(command.getCall(), volume.createdAtMs);
+            }
+            MountResponse.Builder response = new Call(volume, command).run();
             if (context.format() >= StoreFormat.RULES) {
                 response.addAllChangedKeys(context.mountedKeys);
             }

@@ -94,8 +94,8 @@ final class MountReads {
                                     && !LargeRestore.isWriting(volume.getRestore())));
         }
         try {
-MountedFiles.checkEpoch(request.getCall(), volume.getCreatedAtMs());
-switch (request.getQueryCase()) {
+            MountedFiles.checkEpoch(request.getCall(), volume.getCreatedAtMs());
+            switch (request.getQueryCase()) {
                 case CALL -> answer(request.getCall(), answer.getResponseBuilder());
                 case FRAGMENTED_AFTER -> listFragmented(request.getFragmentedAfter());
                 case LAYOUT_OF ->
@@ -204,7 +204,8 @@ switch (request.getQueryCase()) {
         VolumeUsage usage = volume.getUsage();
         info.setRoot(files.describe(root))
                 .setStateVersion(request.getConcern().getAsOfVersion())
-                .setReadOnlyReason(reason).setVolumeEpoch(volume.getCreatedAtMs())
+                .setReadOnlyReason(reason)
+                .setVolumeEpoch(volume.getCreatedAtMs())
                 .setCapacityBytes(volume.getSpec().getQuotaBytes())
                 .setCapacityEntries(volume.getSpec().getQuotaEntries())
                 .setUsedBytes(usage.getLogicalBytes() + usage.getKeptBytes())

@@ -325,7 +325,6 @@ final class MountedFiles {
         return file.isUnlinked() ? described : described.setKey(file.key).setName(TreePaths.name(file.key));
     }
 
-
     /** A volume that has taken the name of another gives the same ids to other files. */
     static void checkEpoch(MountRequest call, long createdAtMs) {
         if (call.getVolumeEpoch() != 0 && call.getVolumeEpoch() != createdAtMs) {
@@ -334,5 +333,4 @@ final class MountedFiles {
                     "the mounted volume was deleted, and another has its name now; mount again to use that");
         }
     }
-
 }

@@ -190,12 +190,11 @@ class DormantSessionsTest {
         assertThat(group.store.nextLeaseEndMs()).isEqualTo(GroupStore.NO_LEASES);
     }
 
-
     @Test
     void aMountOfAFormerVolumeOfTheSameNameGetsNoSession() {
-        Command.Builder open = new ExclusiveSession("", MountResponse.getDefaultInstance()).command("open_session { ttl_ms: 5000 }");
+        Command.Builder open =
+                new ExclusiveSession("", MountResponse.getDefaultInstance()).command("open_session { ttl_ms: 5000 }");
         open.getMountBuilder().getCallBuilder().setVolumeEpoch(-1);
         assertThat(apply(open).getMount().getError()).isEqualTo(MountError.MOUNT_ERROR_STALE);
     }
-
 }
