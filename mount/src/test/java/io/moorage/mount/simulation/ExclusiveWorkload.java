@@ -85,7 +85,8 @@ final class ExclusiveWorkload extends Workload {
 
     @Override
     void afterOutage() {
-        if (cluster.exclusiveSessions().isEmpty() && random.nextInt(3) == 0) {
+        // With a quota, the other writer could be refused.
+        if (cluster.exclusiveSessions().isEmpty() && random.nextInt(3) == 0 && !hasQuota) {
             world.note("another writer takes the directory");
             cluster.put(Machine.HELD + "theirs", ByteString.EMPTY);
             Command.Builder delete = Command.newBuilder();
