@@ -105,7 +105,8 @@ public final class ClusterDirectory {
                 throw Failure.of(
                         ExitCode.CONFLICT,
                         directory + " is not a cluster's directory, and is not empty (it contains "
-                                + foreign.get().getFileName() + "); name another one with --data");
+                                + foreign.get().getFileName()
+                                + "); name another one with --data . A subdirectory makes no bucket; MOORAGE_BUCKETS does");
             }
         }
     }
