@@ -3,7 +3,7 @@ package io.moorage.admin.places;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.GroupShards;
 import io.moorage.protocol.bulk.BulkRead;
-import io.moorage.protocol.stripe.ByteSink;
+import io.moorage.protocol.bulk.ByteSink;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.stripe.MemberShards;
 import io.moorage.protocol.stripe.ShardEncoder;

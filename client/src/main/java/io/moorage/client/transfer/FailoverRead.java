@@ -5,7 +5,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.rpc.CallFailure;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.protocol.bulk.BulkRead;
-import io.moorage.protocol.stripe.ByteSink;
+import io.moorage.protocol.bulk.ByteSink;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Member;

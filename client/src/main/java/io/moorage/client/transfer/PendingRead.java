@@ -1,6 +1,6 @@
 package io.moorage.client.transfer;
 
-import io.moorage.protocol.stripe.ByteSink;
+import io.moorage.protocol.bulk.ByteSink;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
 

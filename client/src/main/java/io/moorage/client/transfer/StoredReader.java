@@ -11,7 +11,7 @@ import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.bulk.BufferOutputStream;
-import io.moorage.protocol.stripe.ByteSink;
+import io.moorage.protocol.bulk.ByteSink;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Member;

@@ -8,7 +8,7 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.stripe.ByteSink;
+import io.moorage.protocol.bulk.ByteSink;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.stripe.MemberShards;
 import io.moorage.protocol.stripe.StripeRead;

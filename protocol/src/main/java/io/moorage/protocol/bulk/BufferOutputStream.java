@@ -1,6 +1,5 @@
 package io.moorage.protocol.bulk;
 
-import io.moorage.protocol.stripe.ByteSink;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;

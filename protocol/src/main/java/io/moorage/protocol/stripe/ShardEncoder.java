@@ -3,6 +3,7 @@ package io.moorage.protocol.stripe;
 import static io.moorage.protocol.stripe.ErasureCode.CELL_BYTES;
 
 import com.google.common.base.Preconditions;
+import io.moorage.protocol.bulk.ByteSink;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.NullMarked;

@@ -11,7 +11,7 @@ import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.bulk.BulkMessage;
 import io.moorage.protocol.bulk.BulkRead;
-import io.moorage.protocol.stripe.ByteSink;
+import io.moorage.protocol.bulk.ByteSink;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.stripe.MemberShards;
 import io.moorage.protocol.stripe.ShardEncoder;

@@ -1,4 +1,4 @@
-package io.moorage.protocol.stripe;
+package io.moorage.protocol.bulk;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
