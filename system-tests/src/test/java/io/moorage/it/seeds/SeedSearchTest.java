@@ -25,6 +25,8 @@ class SeedSearchTest {
             "\\b(int|long) seed\\b|\\bseed ->|get(Long|Integer)\\(\"[\\w.]*seed|class \\w*SimulationTest|new \\w*Simulation\\(");
 
     private static final Map<String, String> EXEMPT = Map.of(
+            "BackgroundDigestTest.java",
+            "a seed does not repeat its threads",
             "CallCountTest.java",
             "it counts the calls of a fixed workload",
             "S3EncryptionTest.java",
