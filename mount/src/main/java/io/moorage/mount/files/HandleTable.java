@@ -58,6 +58,8 @@ final class HandleTable {
         }
     }
 
+    final UntoldErrors untold;
+
     private final DaemonBudget budget;
     private final Inodes inodes;
     private final SlotFile slots;
@@ -65,6 +67,7 @@ final class HandleTable {
 
     HandleTable(MountContext mount, Inodes inodes) throws IOException {
         this.budget = mount.budget();
+        this.untold = new UntoldErrors(mount.directory());
         this.inodes = inodes;
         this.slots = new SlotFile(mount.directory().resolve("handles"), 5 * Long.BYTES, CAPACITY);
         for (int slot : slots.usedSlots()) {
@@ -186,8 +189,11 @@ final class HandleTable {
     }
 
     private void report(Handle handle, int field, boolean once) {
-        checkNotFenced(handle);
         int errno = (int) slots.get(handle.slot(), field);
+        if (errno != 0) {
+            untold.told(handle.inode.id());
+        }
+        checkNotFenced(handle);
         if (errno != 0) {
             slots.put(handle.slot(), field, once ? 0 : errno);
             throw new Errno(errno);

@@ -4,7 +4,6 @@ import io.moorage.mount.budget.DaemonBudget;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.remote.Waiter;
-import io.moorage.mount.state.LossNote;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.MountRequest;
 import java.io.IOException;
@@ -321,6 +320,9 @@ final class WriteBack {
     }
 
     private synchronized void drop(DirtyFile file, Errno refusal) {
+        if (!file.inode.usage.isAbandoned() && !file.batches.isEmpty()) {
+            openFiles.untold.add(file.inode.id(), refusal.reason());
+        }
         openFiles.fail(file.inode.id(), refusal.number());
         long lostBytes = 0;
         // From the last one on: a successor must not find a batch whose predecessor is gone.
@@ -336,9 +338,7 @@ final class WriteBack {
         inodes.unpin(file.inode);
         notifyAll();
         if (!file.inode.usage.isAbandoned()) {
-            if (totalLostBytes == 0 && lostBytes > 0) {
-                LossNote.write(mount.directory(), "the cluster has refused writes: " + refusal.reason());
-            }
+
             totalLostBytes += lostBytes;
             mount.warnings()
                     .accept(lostBytes + " bytes for inode " + file.inode.id() + " were not stored: "

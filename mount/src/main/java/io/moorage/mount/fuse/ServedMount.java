@@ -54,8 +54,8 @@ public final class ServedMount {
     /** What a shared mount could not send after its end. */
     private volatile long bytesLostAtEnd;
 
-    /** What a shared mount has lost under earlier daemons; empty if nothing. */
-    private final String formerLoss;
+    /** What a shared mount had lost by its end, without a program's knowledge; empty if nothing. */
+    private volatile String untoldLoss = "";
 
     /**
      * Reads the state that an earlier daemon has left in a directory, if any.
@@ -79,7 +79,7 @@ public final class ServedMount {
         DaemonBudget budget = shared.budget();
         MountClock clock = budget.clock();
         MountCounters counters = new MountCounters(Files.createDirectories(directory));
-        formerLoss = LossNote.read(directory).orElse("");
+
         MountClient client = new MountClient(
                 settings,
                 facts.stateVersion(),
@@ -137,7 +137,7 @@ public final class ServedMount {
                 mount.facts().readOnlyReason());
     }
 
-    /** Returns what has become of the changes that the mount could not commit; empty if there are none. */
+    /** Returns what has become of the changes that the mount could not commit, and of which no program knows; empty if there are none. */
     public String loss() {
         if (files instanceof ExclusiveFiles exclusive) {
             return exclusive.loss();
@@ -145,9 +145,7 @@ public final class ServedMount {
         if (bytesLostAtEnd > 0) {
             return "the mount has ended before the cluster took " + bytesLostAtEnd + " bytes of its open files";
         }
-        return files.lostBytes() == 0
-                ? formerLoss
-                : "the cluster has refused " + files.lostBytes() + " bytes that programs had written";
+        return untoldLoss;
     }
 
     /** Whether the kernel has the mount under this MAJOR:MINOR. It gives the numbers of an unmounted one to the next. */
@@ -209,6 +207,7 @@ public final class ServedMount {
         transport.closeIdle();
         try {
             files.close();
+            untoldLoss = LossNote.read(mount.directory()).orElse("");
         } catch (IOException e) {
             LOG.warn("Cannot close the files of {}", mount.directory(), e);
         }

@@ -31,6 +31,14 @@ public final class LossNote {
         }
     }
 
+    public static void delete(Path directory) {
+        try {
+            Files.deleteIfExists(directory.resolve(FILE));
+        } catch (IOException e) {
+            LOG.warn("Cannot delete the note of a loss in {}", directory, e);
+        }
+    }
+
     public static Optional<String> read(Path directory) throws IOException {
         Path file = directory.resolve(FILE);
         if (Files.notExists(file)) {
