@@ -190,7 +190,8 @@ final class HandleTable {
 
     private void report(Handle handle, int field, boolean once) {
         int errno = (int) slots.get(handle.slot(), field);
-        if (errno != 0) {
+        // The error of a close reaches nobody if its process is exiting.
+        if (errno != 0 && once) {
             untold.told(handle.inode.id());
         }
         checkNotFenced(handle);

@@ -7,7 +7,7 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
-/** Keeps a {@link LossNote} while a shared mount has dropped writes whose error no call has returned, as for a mapping. Thread-safe. */
+/** Keeps a {@link LossNote} while a shared mount has dropped writes whose error no write or fsync has returned. Thread-safe. */
 @NullMarked
 final class UntoldErrors {
     private static final int MAX_FILES = 1000;
@@ -27,7 +27,8 @@ final class UntoldErrors {
 
     synchronized void add(long fileId, String reason) {
         if (files.isEmpty()) {
-            LossNote.write(directory, "the cluster has refused writes, and no program has got that error: " + reason);
+            LossNote.write(
+                    directory, "the cluster has refused writes, and no write or fsync has returned it:  " + reason);
         }
         files.add(files.size() < MAX_FILES ? fileId : OTHERS);
     }
