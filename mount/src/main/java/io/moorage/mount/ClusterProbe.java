@@ -59,7 +59,7 @@ final class ClusterProbe implements DeadMounts.Sessions, AutoCloseable {
                 MountRequest.newBuilder().setSession(session).setCloseSession(CloseSessionCall.getDefaultInstance()));
     }
 
-    /** Returns what a holder is told of the failure of a call. */
+    /** Converts the error of a call into the exception for the holder. */
     MountException explain(Errno failure) {
         return failure.number() == Errno.EINTR
                 ? new MountException(

@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  * Keeps the directories of mounts that have died with both holder and daemon, in {@code dead/} of the state directory, until the next mount
  * of the same source or at the same path. Thread-safe.
  *
- * <p>If that is the same exclusive mount and the session can continue, it adopts the directory, and commits the log. Otherwise it is told
- * what was lost, or still waits. It is also told of the losses of a mount that has ended while no holder listened.
+ * <p>If that is the same exclusive mount and the session can continue, it adopts the directory, and commits the log. Otherwise it gets
+ * a warning about lost or unsent changes, also about those of a mount that has ended without a holder.
  */
 @NullMarked
 public final class DeadMounts {
@@ -62,7 +62,7 @@ public final class DeadMounts {
         this.directory = stateDirectory.resolve("dead");
     }
 
-    /** Takes the directory of a mount that nobody serves. */
+    /** Moves the directory of a dead mount to {@code dead/}. */
     public synchronized void add(Path mount) throws IOException {
         Path target = Files.move(mount, Files.createDirectories(directory).resolve(mount.getFileName()));
         Files.setLastModifiedTime(target, FileTime.from(Instant.now()));
@@ -106,7 +106,7 @@ public final class DeadMounts {
         for (Path dead : all()) {
             MountIdentity former = MountIdentity.readFrom(dead);
             boolean isSameSource = former.source().equals(next.source());
-            // A mount that only looks at the files must not take the chance of the writer that comes back.
+            // A shared mount at another path leaves an exclusive mount's log alone.
             boolean isSuccessor = former.source().isEmpty()
                     || former.path().equals(next.path())
                     || (isSameSource
@@ -121,7 +121,7 @@ public final class DeadMounts {
             Optional<String> obstacle = isSameHolder && DeadLog.isIn(dead) && Files.notExists(target)
                     ? adopt(dead, target, sessions, notices)
                     : Optional.of("another mount has followed it");
-            // The cluster tells nobody but its holder that a session can continue.
+            // To another user, the cluster reports a live session as ended.
             boolean mayContinue = !former.source().isEmpty()
                     && !(isSameHolder && former.access().equals(next.access()));
             if (obstacle.isPresent() && mayContinue && DeadLog.isIn(dead)) {
@@ -156,7 +156,7 @@ public final class DeadMounts {
         }
     }
 
-    /** Leaves a log for its own command. The first mount that cannot send its changes is told of them as of a loss. */
+    /** Keeps a log for the command that wrote it, and warns. Only the first warning counts as a loss. */
     private static void leave(Path dead, MountIdentity former, Consumer<Notice> notices) throws IOException {
         long count = new DeadLog(dead).unconfirmed();
         if (count == 0) {
@@ -198,7 +198,7 @@ public final class DeadMounts {
         return Optional.empty();
     }
 
-    /** Deletes the directory. Returns what was lost with it. */
+    /** Deletes the directory. Returns a message if changes are lost. */
     private static Optional<String> giveUp(Path dead, String obstacle) throws IOException {
         String source = MountIdentity.readFrom(dead).source();
         String death = "the former mount" + (source.isEmpty() ? "" : " of " + source) + " was killed";

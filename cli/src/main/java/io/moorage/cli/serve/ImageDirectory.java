@@ -21,7 +21,7 @@ public final class ImageDirectory {
 
     private ImageDirectory() {}
 
-    /** A volume at Bitnami's place wins over /data, which is always a volume, but then one that nobody keeps. */
+    /** Prefers a volume at Bitnami's path: /data is then only an anonymous volume. */
     public static Path find() {
         try {
             if (Files.exists(RECORD)) {

@@ -147,7 +147,7 @@ public final class MinioCommandLine {
                 : Optional.empty();
     }
 
-    /** Whoever names a directory with keys in it wants TLS. */
+    /** Refuses a directory that has certificate or key files but no public.crt: it would give plain HTTP. */
     private static void refuseStrayFiles(SettingSource.Setting setting, Path directory) {
         Optional<String> stray = Stream.ofNullable(directory.toFile().list())
                 .flatMap(Stream::of)

@@ -190,7 +190,7 @@ final class HandleTable {
 
     private void report(Handle handle, int field, boolean once) {
         int errno = (int) slots.get(handle.slot(), field);
-        // The error of a close reaches nobody if its process is exiting.
+        // A process that exits does not see the error of its close.
         if (errno != 0 && once) {
             untold.told(handle.inode.id());
         }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Says in the directory of a mount which changes it has lost, so that its successor can tell if nobody else has. */
+/** A file in a mount's directory that describes lost changes. After a kill, the next mount reports it. */
 @NullMarked
 public final class LossNote {
     private static final Logger LOG = LoggerFactory.getLogger(LossNote.class);
