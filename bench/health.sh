@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Damages small clusters within and beyond their tolerance, and compares the status, the metrics and fsck with what can be read.
-# Exits with 1 if it finds something. Needs Linux, and root or user namespaces. See docs/reliability.md.
+# Exits with 1 if it finds something. Needs Linux, and root or user namespaces. See docs/development/testing.md.
 #
 #   bench/health.sh                      an hour, from seed 1
 #   bench/health.sh 300 17               five minutes, from seed 17

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Injects random faults into clusters of real processes while clients work, and checks that all their answers were
-# possible. Prints for each fault how long no client got an answer. See docs/reliability.md.
+# possible. Prints for each fault how long no client got an answer. See docs/development/testing.md.
 #
 #   bench/nemesis.sh                                     20 rounds of 45 s of faults, each with a new cluster of four nodes
 #   SEED=7 ROUNDS=1 bench/nemesis.sh                     repeats one seed

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>moorage-local-kubernetes</artifactId>
   <name>Moorage: local Kubernetes</name>
-  <description>The small Kubernetes of `moorage up`; see docs/local-kubernetes.md.</description>
+  <description>The small Kubernetes of `moorage up`; see docs/development/local-kubernetes.md.</description>
 
   <dependencies>
     <dependency>

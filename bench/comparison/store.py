@@ -32,7 +32,7 @@ def find_program(name: str, tools: Path | None) -> str:
     found = shutil.which(name, path=tools / "bin" if tools else None)
     if not found:
         place = f"in {tools / 'bin'}" if tools else "on the PATH"
-        raise BenchError(f"{name} is not {place}; install it as docs/how-to/measure-speed.md says, and name it with --tools")
+        raise BenchError(f"{name} is not {place}; install it as docs/development/measure-speed.md says, and name it with --tools")
     return os.path.abspath(found)
 
 

@@ -31,7 +31,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Dependencies between modules and packages, as docs/architecture.md describes them. */
+/** Dependencies between modules and packages, as docs/development/README.md describes them. */
 @AnalyzeClasses(
         packages = "io.moorage",
         importOptions = {ImportOption.DoNotIncludeTests.class, ArchitectureTest.WithoutProtobuf.class})

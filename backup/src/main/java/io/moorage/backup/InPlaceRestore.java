@@ -37,7 +37,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * interrupted restore continues by running again with the same base, and reports the same keys as if it had not been interrupted.
  *
  * <p>Deletions come last, and only if the backup is whole: a key that a damaged or incomplete backup lacks may have existed.
- * See decision 53.
+ * See docs/development/design/backups.md.
  */
 public final class InPlaceRestore implements VolumeCopy {
 

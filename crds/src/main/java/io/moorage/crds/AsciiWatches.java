@@ -14,7 +14,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Rewrites the events of HTTP watches to ASCII, which is all that Fabric8 decodes correctly
- * (docs/upstream/fabric8-http-watch-breaks-on-utf-8.md). JSON has other characters only within strings, where an escape means the same.
+ * (docs/development/upstream/fabric8.md). JSON has other characters only within strings, where an escape means the same.
  */
 @NullMarked
 final class AsciiWatches implements Interceptor {

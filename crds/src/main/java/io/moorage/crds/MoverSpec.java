@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The pod that runs the jobs of a cluster. It has single fields instead of a {@link PodTemplate}, whose schema would not fit into the
- * definition a third time (decision 38).
+ * definition a third time (docs/development/design/upgrades.md).
  */
 @NullMarked
 @RecordBuilder

@@ -34,7 +34,7 @@ public final class NodeConnections {
     /**
      * Reconnects at once if a connection is down. gRPC itself waits for up to 2 min after a node was away for long
      * (github.com/grpc/grpc, doc/connection-backoff.md). A channel that has been down for 10 s starts anew, because it may be
-     * stuck: {@code docs/upstream/grpc-channel-stays-down.md}.
+     * stuck: {@code docs/development/upstream/grpc.md}.
      */
     public static void reconnect(ManagedChannel channel) {
         reconnect(channel, System.nanoTime());

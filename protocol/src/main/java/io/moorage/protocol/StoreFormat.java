@@ -3,8 +3,8 @@ package io.moorage.protocol;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Names each store format by what it brought ({@code docs/decisions/0029}). A format that brought several things has several names. A
- * group has a feature if its format is at least that of the feature.
+ * Names each store format by what it brought ({@code docs/development/design/upgrades.md}). A format that brought several things has
+ * several names. A group has a feature if its format is at least that of the feature.
  */
 @NullMarked
 public final class StoreFormat {

@@ -196,7 +196,7 @@ public final class MountCommand extends CliCommand {
 
     private void hold(MountSettings settings, Path state, Optional<MetricsFile> metrics)
             throws MountException, InterruptedException, IOException {
-        // Only the ciphers of TLS repay the optimizing compiler; see docs/decisions/0011.
+        // Only the ciphers of TLS repay the optimizing compiler; see docs/development/design/runtime.md.
         List<String> jvmOptions = JavaCommand.forSmallRequests();
         if (!settings.access().url().startsWith("https:")) {
             jvmOptions.add("-XX:TieredStopAtLevel=1");

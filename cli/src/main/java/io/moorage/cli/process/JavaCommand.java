@@ -26,7 +26,7 @@ public final class JavaCommand {
     /** The heap grows from here when it is needed. Its young generation, a third of it, is resident even in an idle process. */
     private static final int INITIAL_HEAP_MIB = 96;
 
-    /** With fewer cores, the optimizing compilers of five JVMs take their CPU from the requests; see docs/decisions/0011. */
+    /** With fewer cores, the optimizing compilers of five JVMs take their CPU from the requests; see docs/development/design/runtime.md. */
     private static final int MIN_CORES_FOR_C2 = 8;
 
     private JavaCommand() {}
@@ -53,8 +53,9 @@ public final class JavaCommand {
                 "-XX:Tier3MinInvocationThreshold=25",
                 "-XX:Tier3CompileThreshold=500"));
         if (System.getProperty("os.name").equals("Linux")) {
-            // A request runs through much code once, so its time depends on misses of the TLB; see docs/decisions/0011.
-            // Only JVMs for Linux know the option. They ignore it if the kernel has no such pages.
+            // A request runs through much code once, so its time depends on misses of the TLB; see
+            // docs/development/design/runtime.md. Only JVMs for Linux know the option. They ignore it if the kernel has
+            // no such pages.
             command.add("-XX:+UseTransparentHugePages");
         }
         return command;

@@ -13,9 +13,9 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * Follows volumes that migrate to another home group (decision 48), for callers that still name the former one. The source redirects to the
- * target from the seal on, and the target asks for a retry until it is activated.
- * So a call waits out the hand-over. Thread-safe.
+ * Follows volumes that migrate to another home group (docs/development/design/encryption.md), for callers that still name the former one.
+ * The source redirects to the target from the seal on, and the target asks for a retry until it is activated. So a call waits out the
+ * hand-over. Thread-safe.
  */
 public final class Redirects {
     /** A group has named another one for a volume. Unless the call is repeated there, this is an ordinary UNAVAILABLE. */

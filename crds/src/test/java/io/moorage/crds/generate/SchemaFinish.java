@@ -95,7 +95,10 @@ final class SchemaFinish implements CRDPostProcessor {
         return definition;
     }
 
-    /** Has the same fields and rules, so that Kubernetes converts between the two without a webhook: decision 38. */
+    /**
+     * Has the same fields and rules, so that Kubernetes converts between the two without a webhook:
+     * docs/development/design/upgrades.md.
+     */
     private static CustomResourceDefinitionVersion formerVersion(CustomResourceDefinitionVersion current) {
         CustomResourceDefinitionVersion former = new KubernetesSerialization()
                 .clone(current)

@@ -29,7 +29,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Takes a volume from its home group to an empty one while it is in use (decision 48).
+ * Takes a volume from its home group to an empty one while it is in use (docs/development/design/encryption.md).
  *
  * <pre>
  *   1. the source begins a journal of the records that change                           {@link #copy}

@@ -19,7 +19,8 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Ends the loans of a volume that is migrating, because the reference counts of a shared extent must be in one log (decision 48).
+ * Ends the loans of a volume that is migrating, because the reference counts of a shared extent must be in one log
+ * (docs/development/design/encryption.md).
  *
  * <p>It is a {@link Relocation} whose copies belong to a borrower. The volume gets a copy of each extent that it borrows. Of each extent
  * that it lends, the oldest borrower gets a copy, which the other borrowers then share. A copy is made in the group or cold store that has

@@ -17,7 +17,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The newest store format that all storage nodes of a cluster support. The nodes raise no group beyond it, so the previous release opens
- * every store until the last node is updated ({@code docs/decisions/0029}).
+ * every store until the last node is updated ({@code docs/development/design/upgrades.md}).
  *
  * <p>The operator keeps no record of it. The nodes report the last format that they were allowed, and a silent node counts with that one:
  * it supported the format when the operator allowed it.

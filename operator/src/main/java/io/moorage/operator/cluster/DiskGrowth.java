@@ -19,7 +19,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Enlarges the claims of a cluster before its disks are full, up to spec.storage.maxSize ({@code docs/decisions/0047}).
+ * Enlarges the claims of a cluster before its disks are full, up to spec.storage.maxSize
+ * ({@code docs/development/design/operator.md}).
  *
  * <p>The new size follows from the size of the file system, not of the claim. So all rounds ask for the same size until the
  * disk has really grown, without a cool-down. All claims get the size of the largest one, because a new disk must be able to take

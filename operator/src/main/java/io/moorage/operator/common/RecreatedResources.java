@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps a reconciler, so that it also sees a resource that is created while the deletion of its namesake is reconciled. The SDK drops all
- * events of a name at the end of such a round (docs/upstream/operator-sdk-drops-recreated-resources.md). So this class looks for a new
+ * events of a name at the end of such a round (docs/development/upstream/operator-sdk.md). So this class looks for a new
  * resource for some time afterwards, and repeats its event until a round has seen it. Thread-safe.
  */
 @Ignore

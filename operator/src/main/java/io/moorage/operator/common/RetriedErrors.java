@@ -8,7 +8,7 @@ import java.util.List;
 /**
  * Turns an {@link Error} that a reconciler throws into an exception, so that Java Operator SDK logs it and retries. The SDK
  * catches exceptions only: after an error, such as a LinkageError or a StackOverflowError, it considers the resource as still being
- * reconciled until the operator restarts (docs/upstream/operator-sdk-errors-end-reconciling.md).
+ * reconciled until the operator restarts (docs/development/upstream/operator-sdk.md).
  *
  * <p>It is a {@link Metrics}, because the SDK wraps every round of every reconciler in the timer of its Metrics.
  */

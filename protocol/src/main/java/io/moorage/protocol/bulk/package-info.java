@@ -1,6 +1,6 @@
 /**
  * A second transport for the gRPC methods that carry the bytes of extents and the small calls, {@link io.moorage.protocol.bulk.BulkMethods}. It needs a
- * fraction of HTTP/2's CPU time (docs/decisions/0057). Start reading at {@link io.moorage.protocol.bulk.BulkChannel} and
+ * fraction of HTTP/2's CPU time (docs/development/design/transfer.md). Start reading at {@link io.moorage.protocol.bulk.BulkChannel} and
  * {@link io.moorage.protocol.bulk.BulkServer}. The package knows nothing of groups, volumes or disks.
  *
  * <p>Callers and handlers use gRPC's interfaces, and do not know which transport carries a call. They must use asynchronous stubs, callers with

@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes that bypass the page cache ({@code O_DIRECT}). Extents are synced before they are acknowledged, so buffering them in the
- * kernel would only cost a copy (docs/decisions/0020). Direct writes consist of whole pages, from aligned memory, at aligned
+ * kernel would only cost a copy (docs/development/design/extents.md). Direct writes consist of whole pages, from aligned memory, at aligned
  * offsets.
  */
 final class DirectIo {

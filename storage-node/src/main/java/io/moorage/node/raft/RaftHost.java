@@ -68,7 +68,7 @@ import org.slf4j.LoggerFactory;
  * This node's Ratis server and the groups on it. It puts the sub-packages together, and is what the rest of the node sees of Raft.
  *
  * <p><b>Requests.</b> Clients never speak to Ratis. Their commands arrive by the node's own services and enter Ratis in this process; its
- * port serves other members only ({@code docs/decisions/0003}).
+ * port serves other members only ({@code docs/development/design/raft.md}).
  *
  * <p><b>Start.</b> The order matters: finish moves of superseded groups, ask other members for successors of the rest, check the logs, and
  * only then let Ratis open them. A group that was superseded while this node was away must not send a single message.

@@ -23,12 +23,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Clones a state of a volume into a new volume of the same group (decision 41).
+ * Clones a state of a volume into a new volume of the same group (docs/development/design/history.md).
  *
  * <p>{@link #start} creates the clone and pins the state. {@link #copyNext} copies its entries in key order and in portions, and releases the
  * pin with the last one. Until then the clone is <em>unfinished</em>. Afterwards it is an ordinary volume with {@link BorrowedExtents}.
  *
- * <p>An unfinished clone is usable (decision 49), unless it began before store format 8. Each key is in one of three states:
+ * <p>An unfinished clone is usable (docs/development/design/history.md), unless it began before store format 8. Each key is in one of three
+ * states:
  *
  * <ul>
  *   <li><em>Copied</em>: it is before the {@code next_key} of the progress. The clone's records say everything about it.

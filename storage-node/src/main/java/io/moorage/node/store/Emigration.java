@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The source's side of migrating a volume to another group (decision 48). {@link VolumeExport} reads the records, and {@link VolumeImport}
- * writes them in the target.
+ * The source's side of migrating a volume to another group (docs/development/design/encryption.md). {@link VolumeExport} reads the records,
+ * and {@link VolumeImport} writes them in the target.
  *
  * <pre>
  *   start ──▶ copying ── seal ──▶ sealed ── finish ──▶ emigrant

@@ -15,8 +15,8 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses other writers below the directories that exclusive mounts hold (decision 63). A holder has promised the outcome of its deferred
- * changes to programs, so nothing that it may have cached can change under it.
+ * Refuses other writers below the directories that exclusive mounts hold (docs/development/design/mounts.md). A holder has promised the
+ * outcome of its deferred changes to programs, so nothing that it may have cached can change under it.
  *
  * <p>Held directories never overlap. So in the order of keys, only the last one that is not after a key can contain it. Tags, hidden keys,
  * and the places and forms of extents may change: mounts do not show them.

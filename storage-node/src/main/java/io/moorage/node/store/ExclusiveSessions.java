@@ -27,7 +27,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Opens the sessions of exclusive mounts, and follows their logs (decision 63). {@link Exclusions} keeps other writers out.
+ * Opens the sessions of exclusive mounts, and follows their logs (docs/development/design/mounts.md). {@link Exclusions} keeps other
+ * writers out.
  *
  * <p>The records of a log are numbered, and the session has the number of the last one that was applied. A change that does not begin with
  * the next number is ignored. So the volume always has a prefix of the log, however commands are lost, repeated or reordered.

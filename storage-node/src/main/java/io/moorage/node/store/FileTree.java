@@ -28,8 +28,8 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the keys of a mountable volume a tree, whichever command changes them (decision 60). {@link CurrentEntries} calls it for every
- * change; for other volumes it does nothing. After each command of a built tree:
+ * Keeps the keys of a mountable volume a tree, whichever command changes them (docs/development/design/mounts.md). {@link CurrentEntries}
+ * calls it for every change; for other volumes it does nothing. After each command of a built tree:
  *
  * <ol>
  *   <li>Every entry whose key is a {@linkplain TreePaths path} has {@link FileFields} and an id in the {@link FileIndex}.

@@ -9,7 +9,7 @@ import io.moorage.protocol.v1.Barrier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Sets a group's time back, after a clock was ahead ({@code docs/decisions/0006}).
+ * Sets a group's time back, after a clock was ahead ({@code docs/development/design/raft.md}).
  *
  * <p>The corrected clock may be the wrong one, as on a machine that has just started. So the group remembers the <em>peak</em> of its
  * time, and uses that for what cannot be undone, until the leader makes the correction final.

@@ -21,9 +21,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the names of one file equal (decision 60). Each name is a whole entry with references of its own. After each command, the names
- * of a file have the same id, fields, extents and <em>tag</em>. The hidden keys under which sessions keep the file are among them, but
- * are not counted.
+ * Keeps the names of one file equal (docs/development/design/mounts.md). Each name is a whole entry with references of its own. After each
+ * command, the names of a file have the same id, fields, extents and <em>tag</em>. The hidden keys under which sessions keep the file are
+ * among them, but are not counted.
  *
  * <p>A tag stands for one file in one state: each change of the bytes or fields gives a new one. So an entry that arrives with a tag can
  * {@linkplain #join join} the file that has this tag, or else be its first name. Links, renames, restores, clones and standbys all work

@@ -18,8 +18,8 @@ import io.moorage.protocol.v1.VolumeSpec;
 import java.time.Duration;
 
 /**
- * Restores any number of keys atomically, in bounded steps that the group's leader proposes (decision 50). The progress is part of the
- * volume's record, so a restore that has begun ends whichever process dies.
+ * Restores any number of keys atomically, in bounded steps that the group's leader proposes (docs/development/design/history.md). The
+ * progress is part of the volume's record, so a restore that has begun ends whichever process dies.
  *
  * <p>From {@link #start} to the last step, no other command changes the volume. The steps pass over the differing keys twice:
  *

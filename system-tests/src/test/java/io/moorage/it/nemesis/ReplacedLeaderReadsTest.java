@@ -29,8 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Reads at a leader that is partitioned from its peers, but not from clients, after the peers have elected another one.
  *
  * <p>To keep the old leader in office for long, its election timeout is 20 s, far above that of its peers. Quorum reads
- * rely on Ratis' leader lease and are stale then, which docs/reliability.md allows. Strong reads need a majority and
- * must never be stale.
+ * rely on Ratis' leader lease and are stale then, which docs/consistency.md allows. Strong reads need a
+ * majority and must never be stale.
  */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs all addresses of 127.0.0.0/8, and POSIX signals")
 class ReplacedLeaderReadsTest {

@@ -12,6 +12,6 @@
  *
  * <p>Two further tests aim at one moment each: {@link io.moorage.it.nemesis.LeaderKilledAtEachStepTest} and
  * {@link io.moorage.it.nemesis.ReplacedLeaderReadsTest}. {@code bench/nemesis.sh} runs NemesisTest for hours;
- * docs/reliability.md has results. The method is Jepsen's (Kingsbury, https://jepsen.io).
+ * docs/development/testing.md has results. The method is Jepsen's (Kingsbury, https://jepsen.io).
  */
 package io.moorage.it.nemesis;

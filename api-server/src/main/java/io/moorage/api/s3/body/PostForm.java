@@ -106,7 +106,7 @@ public final class PostForm extends BulkInputStream {
 
     /**
      * Passes one more buffer to the parser, which may keep slices of it. A buffer must not end within a delimiter:
-     * Jetty 12.1 returns wrong content then (docs/upstream/jetty-multipart-split-delimiter.md).
+     * Jetty 12.1 returns wrong content then (docs/development/upstream/jetty.md).
      */
     private void feed() throws IOException {
         byte[] buffer = Arrays.copyOf(held, held.length + BUFFER_BYTES);

@@ -24,9 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises the store formats of the groups that this node leads, see {@link GroupStore} and {@code docs/decisions/0029}. A group stays at
- * the old format, and commands that need the new one are refused, while one of its members may lack the new one. Under an operator it also
- * stays there until the operator {@linkplain #allow allows} the new one: a group does not know the other nodes of the cluster.
+ * Raises the store formats of the groups that this node leads, see {@link GroupStore} and {@code docs/development/design/upgrades.md}. A
+ * group stays at the old format, and commands that need the new one are refused, while one of its members may lack the new one. Under an
+ * operator it also stays there until the operator {@linkplain #allow allows} the new one: a group does not know the other nodes of the
+ * cluster.
  *
  * <p>Every store begins at the first format, because released logs do. A new group is raised before it gets its first volume or extent.
  * Thread-safe.

@@ -185,7 +185,7 @@ final class GroupStateMachine extends BaseStateMachine {
     /**
      * Whether the division is being closed. Then an exception must not be thrown: Ratis would answer it by closing the division,
      * which waits for the updater, while the updater waits for the last entry to be applied
-     * ({@code docs/upstream/ratis-updater-loops-on-state-machine-errors.md}).
+     * ({@code docs/development/upstream/ratis.md#updater-loop}).
      */
     private boolean isClosing() {
         try {
@@ -259,7 +259,7 @@ final class GroupStateMachine extends BaseStateMachine {
         } catch (IOException | RuntimeException e) {
             replica.fail("the state cannot be flushed: " + Reasons.of(e), e);
             // After any other exception the updater would try again without end, and never stop:
-            // docs/upstream/ratis-updater-loops-on-state-machine-errors.md
+            // docs/development/upstream/ratis.md#updater-loop
             throw new IOException("the state cannot be flushed: " + e.getMessage(), e);
         }
         return applied;

@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces lost leaders sooner than Ratis does, and by the member that can serve first ({@code docs/decisions/0037},
- * {@code docs/upstream/ratis-failover-takes-several-timeouts.md}).
+ * Replaces lost leaders sooner than Ratis does, and by the member that can serve first
+ * ({@code docs/development/design/recovery.md}, {@code docs/development/upstream/ratis.md#slow-failover}).
  *
  * <p><b>Detection.</b> A follower has lost its leader when it got no message from it for the election timeout, or when the leader's node
  * has refused connections for {@value #DOWN_RUNS} runs, as it does when its process has died. Time is counted in runs of this node's own

@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
 /**
  * Measures the time that a leader adds to its group's lease clock with each batch, by a monotonic clock. Leases (of the KV API) end by
  * that clock, which all members share through the log. It stands still while there is no leader or nothing is proposed, so a
- * lease may last longer than granted, but never ends early ({@code docs/decisions/0006}). Thread-safe.
+ * lease may last longer than granted, but never ends early ({@code docs/development/design/raft.md}). Thread-safe.
  */
 final class LeaseClock {
     /** The most that one batch adds: a leader that proposed nothing for longer was probably not running. */

@@ -31,7 +31,7 @@ import org.apache.ratis.server.RaftServer;
  * within {@value #HEDGE_MS} ms, and the next round then begins with other members.
  *
  * <p><b>Why not Ratis' own ReadIndex.</b> Ratis 3.3 answers without asking if it has asked at the same commit index before, so a
- * partitioned leader returns stale data ({@code docs/upstream/ratis-read-index-returns-stale-reads.md}).
+ * partitioned leader returns stale data ({@code docs/development/upstream/ratis.md#stale-reads}).
  *
  * <p><b>Batching.</b> One round is in flight at a time. Callers that arrive meanwhile share the next one, because a round that began
  * before a call proves nothing for it. The next round starts on the executor of the reads, behind those that the last one released:

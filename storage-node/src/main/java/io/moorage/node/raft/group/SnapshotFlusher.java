@@ -12,7 +12,7 @@ import org.apache.ratis.server.protocol.TermIndex;
 /**
  * Flushes a replica's state off the apply thread once enough of the log was applied, then requests a Raft snapshot, which has nothing
  * left to flush. On the apply thread the flush would stop all members at once, because they apply the same entries at about the same
- * time ({@code docs/decisions/0026}). One flush runs at a time; if Ratis refuses a snapshot, the next one makes up for it.
+ * time ({@code docs/development/design/raft.md}). One flush runs at a time; if Ratis refuses a snapshot, the next one makes up for it.
  *
  * <p>For the apply thread, except {@link #flushed}, which is thread-safe.
  */

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides, on a group's leader, when the group's time goes back: when it is ahead of the leader's clock, and the clocks of a majority agree
- * with that one ({@code docs/decisions/0006}). For one thread at a time.
+ * with that one ({@code docs/development/design/raft.md}). For one thread at a time.
  */
 @NullMarked
 public final class TimeCorrection {

@@ -31,7 +31,7 @@ public final class LogDirectory {
 
     /**
      * Creates an empty log that knows its members, atomically. Ratis keeps them only in memory until the first leader has written them to
-     * the log: {@code docs/upstream/ratis-forgets-the-first-members.md}. For one thread at a time.
+     * the log: {@code docs/development/upstream/ratis.md#forgotten-members}. For one thread at a time.
      *
      * @param members empty for a replica that will be added to an existing group
      * @return the directory

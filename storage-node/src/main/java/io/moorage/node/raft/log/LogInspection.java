@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks the files of all replicas before Ratis opens them. Ratis 3.3 refuses to start if a single entry has a wrong checksum
- * ({@code docs/upstream/ratis-torn-log-tail.md}), and takes a log that lacks files for a short one. There are three outcomes
- * ({@code docs/decisions/0007}):
+ * ({@code docs/development/upstream/ratis.md#torn-log}), and takes a log that lacks files for a short one. There are three outcomes
+ * ({@code docs/development/design/recovery.md}):
  *
  * <ul>
  *   <li>A <b>torn</b> last write was never acknowledged. It is cut off, and the log is used.

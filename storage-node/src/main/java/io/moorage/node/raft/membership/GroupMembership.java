@@ -299,7 +299,7 @@ public final class GroupMembership {
 
     /**
      * Transfers leadership to the most advanced remaining member, and fails with NOT_LEADER. A Ratis 3.3 leader that removes itself
-     * can deadlock with a write: {@code docs/upstream/ratis-leader-that-removes-itself-deadlocks.md}.
+     * can deadlock with a write: {@code docs/development/upstream/ratis.md#leader-removal}.
      */
     private void transferBeforeLeaving(UUID group, Set<String> remaining) throws IOException {
         String next = groups.status(group).info().getFollowersList().stream()

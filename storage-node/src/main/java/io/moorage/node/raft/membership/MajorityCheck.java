@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  * Verifies with the other members that a group works without this node, before this node deletes its replica. Neither the members that
  * this node remembers nor those that a caller names can be trusted, as both may be outdated. So the members are asked: a majority
  * must follow, in one term, a leader that reports exactly the named members. A deposed leader has no such majority
- * ({@code docs/decisions/0015}). Thread-safe.
+ * ({@code docs/development/design/recovery.md}). Thread-safe.
  */
 public final class MajorityCheck {
     private final PeerClient peers;

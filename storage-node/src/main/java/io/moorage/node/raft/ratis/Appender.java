@@ -23,9 +23,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>The thread is woken only if it has something to send. Ratis wakes it for each entry, each reply and each commit; most of these
- *       wake-ups find nothing to do ({@code docs/decisions/0024}).
+ *       wake-ups find nothing to do ({@code docs/development/design/raft.md}).
  *   <li>A follower learns of a commit with the next request. If none follows within {@value #ANNOUNCE_AFTER_MS} ms of the last one, an early
- *       heartbeat announces the commit ({@code docs/decisions/0022}). If that is lost, the next regular heartbeat does.
+ *       heartbeat announces the commit ({@code docs/development/design/raft.md}). If that is lost, the next regular
+ *       heartbeat does.
  *   <li>A follower that the majority can spare gets its entries in batches: see {@link SpareHold}.
  *   <li>A follower whose state ends just before this log catches up: see {@link #shouldNotifyToInstallSnapshot}.
  *   <li>So does one whose disk has lost acknowledged entries of an idle group: see {@link #getNextIndexForInconsistency}.

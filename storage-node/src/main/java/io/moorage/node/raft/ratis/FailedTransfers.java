@@ -12,7 +12,7 @@ import org.apache.ratis.server.RaftServer;
 /**
  * Ends a leadership transfer whose target cannot be reached, so that the leader accepts writes again. An idle Ratis leader
  * starts one transfer after the other to a preferred member that has died, and keeps each pending until its timeout, or for ever:
- * {@code docs/upstream/ratis-leadership-transfer-never-ends.md}.
+ * {@code docs/development/upstream/ratis.md#stuck-transfer}.
  *
  * <p>Ratis has no public way to end a transfer, so this class calls {@code TransferLeadership.complete} by reflection. A version of
  * Ratis without that method fails in the constructor, when the node starts. Thread-safe.

@@ -24,7 +24,7 @@ import org.apache.ratis.server.protocol.TermIndex;
  * acknowledged is committed, so an early acknowledgement can lose committed data.
  *
  * <p>Ratis 3.3 acknowledges too early when a stream breaks or a leader is replaced while the disk is slow; see
- * {@code docs/upstream/ratis-follower-acknowledges-unsynced-entries.md}, and {@code FollowerAppendsTest} for a reproduction of each
+ * {@code docs/development/upstream/ratis.md#unsynced-entries}, and {@code FollowerAppendsTest} for a reproduction of each
  * case. This class stands between Ratis' transport and its server and closes the gaps:
  *
  * <table>

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A machine that loses power closes no connections, and its pod starts again at another address. Ratis sends no
  * keep-alive pings, so it would use the dead connections until TCP gives up after about 15 minutes:
- * {@code docs/upstream/ratis-keeps-dead-connections.md}.
+ * {@code docs/development/upstream/ratis.md#dead-connections}.
  *
  * <p>The first address of a name that had none counts as new, too. After all pods were killed, gRPC would otherwise look the name up again
  * only at the end of its back-off. Not thread-safe.

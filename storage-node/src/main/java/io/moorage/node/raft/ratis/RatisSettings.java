@@ -122,7 +122,7 @@ public final class RatisSettings {
         // Ratis would append a second entry after each one, to persist the commit index. Appender tells followers.
         RaftServerConfigKeys.Log.setLogMetadataEnabled(p, false);
         // With composing, a follower acknowledges entries that it drops:
-        // docs/upstream/ratis-follower-acknowledges-unsynced-entries.md. It also syncs each request separately.
+        // docs/development/upstream/ratis.md#unsynced-entries. It also syncs each request separately.
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
         RaftServerConfigKeys.Log.setPreallocatedSize(p, SizeInBytes.valueOf("4MB"));
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 2);

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps Ratis from electing a member that is still replaying its log, as after a restart: a leader serves nothing until it has
- * applied its whole log ({@code docs/decisions/0037}). Ratis looks only at logs and priorities.
+ * applied its whole log ({@code docs/development/design/recovery.md}). Ratis looks only at logs and priorities.
  *
  * <table>
  * <caption>How a replaying member would become the leader</caption>

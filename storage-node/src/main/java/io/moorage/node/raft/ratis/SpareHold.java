@@ -6,7 +6,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Decides when a leader holds entries back from a follower that the majority can spare, so that it gets them in batches
- * ({@code docs/decisions/0022}). Only the time of sending changes: Raft allows any delay of a message.
+ * ({@code docs/development/design/raft.md}). Only the time of sending changes: Raft allows any delay of a message.
  *
  * <p>A hold can begin only when the follower was sent the whole log, and ends {@value #HOLD_MS} ms later. It ends early if an entry stays
  * uncommitted from one {@link #check} to the next, because then the other followers are slow or gone. Times are those of

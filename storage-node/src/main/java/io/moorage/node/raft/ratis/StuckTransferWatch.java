@@ -11,7 +11,7 @@ import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 
 /**
  * Detects leaders that refuse all writes because a leadership transfer never ends, and makes them step down. Works around
- * {@code docs/upstream/ratis-leadership-transfer-never-ends.md}: Ratis 3.3 keeps a transfer pending that fails at its start.
+ * {@code docs/development/upstream/ratis.md#stuck-transfer}: Ratis 3.3 keeps a transfer pending that fails at its start.
  * {@link FailedTransfers} ends a transfer whose StartLeaderElection request fails. This class ends a transfer that fails
  * before Ratis sends that request. Thread-safe.
  */

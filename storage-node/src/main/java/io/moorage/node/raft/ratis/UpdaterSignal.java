@@ -10,7 +10,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Wakes the thread that applies a group's log. Ratis' own signal is lost if it comes just before the thread waits, so the thread looks
- * for work ten times a second: {@code docs/upstream/ratis-updater-polls.md}. This signal is kept until the thread waits. Thread-safe.
+ * for work ten times a second: {@code docs/development/upstream/ratis.md#lost-signal}. This signal is kept until the thread waits.
+ * Thread-safe.
  */
 @NullMarked
 public final class UpdaterSignal extends AwaitForSignal {

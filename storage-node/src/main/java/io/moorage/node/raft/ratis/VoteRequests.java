@@ -18,7 +18,7 @@ import org.apache.ratis.server.RaftServer;
 /**
  * Ratis' transport, except that a candidate does not ask the lost leader for its vote. Ratis 3.3 waits for the votes of
  * all members with a higher priority, and a leader has the highest one. If it hangs, that takes the whole election
- * timeout: {@code docs/upstream/ratis-failover-takes-several-timeouts.md}. Requests to start an election that fail are
+ * timeout: {@code docs/development/upstream/ratis.md#slow-failover}. Requests to start an election that fail are
  * reported to {@link FailedTransfers}, and {@link ReplayGuard} may hold back pre-votes. Thread-safe.
  */
 final class VoteRequests implements InvocationHandler {

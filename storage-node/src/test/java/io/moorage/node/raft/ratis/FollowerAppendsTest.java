@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A follower has a slow disk, and meanwhile its leader is replaced or its stream breaks. It must acknowledge only entries that are in its log and
- * synced. The tests named {@code ratis...} reproduce docs/upstream/ratis-follower-acknowledges-unsynced-entries.md without the workaround.
+ * synced. The tests named {@code ratis...} reproduce docs/development/upstream/ratis.md#unsynced-entries without the workaround.
  */
 class FollowerAppendsTest {
     private static final RaftGroupId GROUP =
