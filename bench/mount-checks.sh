@@ -15,7 +15,7 @@ shift 2
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 
-# The tests of pjdfstest that may fail. docs/mounts.md has the reasons.
+# The tests of pjdfstest that may fail. docs/reference/mounts.md has the reasons.
 exceptions=(
   '::(block|char)$' # devices
   '^rename::updates_link_parent$' # the link count of a directory

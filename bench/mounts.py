@@ -3,7 +3,7 @@
 
 Prints a table in Markdown, and its progress to standard error. Ends with status 1 if a row has failed.
 Needs root, FUSE, Python 3.10, fio, git and tar.
-docs/mounts.md describes the method, and how to install the other programs.
+docs/reference/mounts.md describes the method, and how to install the other programs.
 """
 
 import argparse

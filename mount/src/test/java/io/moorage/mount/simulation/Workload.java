@@ -9,8 +9,8 @@ import java.util.Random;
 import java.util.stream.IntStream;
 
 /**
- * Programs that share some files, and what docs/mounts.md promises them. Each machine runs two of them, a few system calls at a time. A
- * program whose call fails closes its file, and begins anew.
+ * Programs that share some files, and what docs/reference/mounts.md promises them. Each machine runs two of them, a few
+ * system calls at a time. A program whose call fails closes its file, and begins anew.
  */
 abstract class Workload {
     private static final int PROGRAMS_OF_MACHINE = 2;

@@ -248,7 +248,7 @@ class HelmTest {
         assertThat(Platforms.refusedByAutopilot(render())).isEmpty();
         assertThat(Platforms.refusedByAutopilot(render("--set=csi.enabled=true")))
                 .containsExactly("moorage-csi-plugin", "moorage-csi-daemon");
-        assertThat(ChartTest.ROOT.resolve("docs/reference/csi.md"))
+        assertThat(ChartTest.ROOT.resolve("docs/how-to/mount-a-volume.md"))
                 .content()
                 .contains("| GKE Autopilot | refuses plugin and daemon");
     }
