@@ -9,9 +9,10 @@ sections() { sed -n 's/^## //p' "$home/docs/$1"; } # PAGE
 # Runs the sh blocks below a heading in this shell, so that variables and background jobs stay for the next section, as in a terminal.
 # With set -e, the first command that fails ends the test. The output is shown, and is in $work/output afterwards.
 run_section() { # PAGE HEADING
-  awk -v heading="## $2" '
+  awk -v heading="$2" '
     /^```/ { inside = !inside; is_shell = $0 == "```sh"; next }
-    !inside && /^## / { is_wanted = $0 == heading }
+    !inside && /^## / { is_wanted = $0 == "## " heading; is_subsection = 0 }
+    !inside && /^### / && (is_subsection || !is_wanted) { is_wanted = is_subsection = $0 == "### " heading }
     inside && is_shell && is_wanted' "$home/docs/$1" | sed "${substitutions[@]}" >"$work/section"
   [ -s "$work/section" ] || { echo "FAILED: $1 has no commands below '$2'" >&2; exit 1; }
   # A new file, because a background job of an earlier section still writes to the former one.

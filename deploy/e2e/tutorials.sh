@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Executes the code blocks of docs/tutorial/kubernetes.md and claims.md, in namespaces that deny all traffic but that of
-# docs/how-to/deny-traffic-by-default.md. Then it scrapes the mount daemon, and uninstalls the chart under a mounted claim.
+# docs/how-to/run-on-kubernetes.md. Then it scrapes the mount daemon, and uninstalls the chart under a mounted claim.
 #
 # common.sh says what it needs, and has more settings. This test also needs curl, an aws that knows AWS_ENDPOINT_URL, the local ports 8000
 # and 9000, and the images that the tutorials name. It skips itself if one of their namespaces, or their driver or StorageClass, exists.
@@ -20,7 +20,7 @@ if [ -n "$taken" ]; then
   trap 'rm -rf "$work"' EXIT
   exit
 fi
-system=moorage-system namespace=storage monitoring=$id-monitoring policies=how-to/deny-traffic-by-default.md
+system=moorage-system namespace=storage monitoring=$id-monitoring policies=how-to/run-on-kubernetes.md
 
 finish_tutorials() {
   local code=$?

@@ -49,7 +49,7 @@ equal "the image of the mover" "$(get deployment/main-mover '{.spec.template.spe
 step "roll back"
 during rollback
 helm rollback "$release" --namespace "$system" --wait --timeout "${patience}s" >/dev/null
-k delete deployment main-mover second-mover >/dev/null # see docs/how-to/upgrade-a-development-build.md
+k delete deployment main-mover second-mover >/dev/null # see CHANGELOG.md
 wait_for "$patience" "the first cluster runs the last release" runs_image main "$E2E_FORMER_IMAGE"
 recovered
 second_is_untouched

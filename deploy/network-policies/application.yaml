@@ -1,4 +1,4 @@
-# For a namespace whose pods use REST or S3. See docs/how-to/deny-traffic-by-default.md.
+# For a namespace whose pods use REST or S3. See docs/how-to/run-on-kubernetes.md.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

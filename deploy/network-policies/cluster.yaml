@@ -1,5 +1,5 @@
 # For a namespace with StorageClusters. The operator adds the policies that admit callers to storage nodes and movers.
-# See docs/how-to/deny-traffic-by-default.md.
+# See docs/how-to/run-on-kubernetes.md.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,4 +1,4 @@
-# For the namespace of the Helm release. See docs/how-to/deny-traffic-by-default.md.
+# For the namespace of the Helm release. See docs/how-to/run-on-kubernetes.md.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
