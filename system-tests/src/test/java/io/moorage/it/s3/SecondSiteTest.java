@@ -596,7 +596,9 @@ class SecondSiteTest {
                         Command.newBuilder()
                                 .setGrantLease(GrantLease.newBuilder().setTtlMs(600_000)),
                         CALL)
-                .getVersion();
+                .getLease()
+                .getLease()
+                .getId();
         KvOperation.Builder put =
                 KvOperation.newBuilder().setPut(KvPut.newBuilder().setKey(key).setLeaseId(lease));
         calls.submit(
