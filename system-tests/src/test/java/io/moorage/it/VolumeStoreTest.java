@@ -331,6 +331,17 @@ class VolumeStoreTest {
     }
 
     @Test
+    void readingAheadLeavesHalfOfTheBudgetToOtherDownloads() {
+        ReadBudget budget = new ReadBudget(8);
+
+        assertThat(IntStream.range(0, 8).filter(attempt -> budget.takeSpare()).count())
+                .isEqualTo(4);
+        for (int download = 0; download < 4; download++) {
+            budget.take(Duration.ZERO);
+        }
+    }
+
+    @Test
     void exhaustedReadBudgetFailsWithSlowDown() throws Exception {
         ReadBudget budget = new ReadBudget(4);
         for (int i = 0; i < 4; i++) {

@@ -2,6 +2,7 @@ package io.moorage.client.cache;
 
 import io.moorage.protocol.v1.Extent;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies a piece: a run of an extent's stored bytes that crosses no multiple of {@link #BLOCK_BYTES}.
@@ -40,6 +41,24 @@ record PieceKey(
         return blockLength <= length
                 ? this
                 : new PieceKey(partition, idHigh, idLow, extentCrc32c, extentLength, start, blockLength);
+    }
+
+    /** A read looks up each piece several times, and without the optimizing compiler a record's generated methods are slow. */
+    @Override
+    public int hashCode() {
+        return 31 * (31 * Long.hashCode(idHigh ^ idLow) + offset) + length;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof PieceKey key
+                && partition == key.partition
+                && idHigh == key.idHigh
+                && idLow == key.idLow
+                && extentCrc32c == key.extentCrc32c
+                && extentLength == key.extentLength
+                && offset == key.offset
+                && length == key.length;
     }
 
     boolean isPurged() {

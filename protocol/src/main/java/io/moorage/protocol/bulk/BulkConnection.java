@@ -40,7 +40,7 @@ abstract class BulkConnection extends ChannelInboundHandlerAdapter {
 
     private static final Logger LOG = LoggerFactory.getLogger(BulkConnection.class);
     private static final int MAX_SILENT_PERIODS = 3;
-    private static final int MAX_READ_BYTES = 256 << 10;
+    private static final int MAX_READ_BYTES = 512 << 10;
     private static final int READS_PER_TURN = 4;
 
     final Channel channel;

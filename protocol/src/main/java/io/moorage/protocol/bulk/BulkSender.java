@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class BulkSender {
 
     /** Data that is encrypted and written in one turn of the event loop. */
-    private static final int BATCH_BYTES = 512 << 10;
+    private static final int BATCH_BYTES = 1 << 20;
 
     /** @param isSettledByCredit false: by leaving the queue */
     record Limits(int windowBytes, int backlogBytes, boolean isSettledByCredit) {}

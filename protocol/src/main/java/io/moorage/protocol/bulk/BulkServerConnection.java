@@ -41,7 +41,8 @@ import org.slf4j.LoggerFactory;
 final class BulkServerConnection extends BulkConnection {
 
     private static final Logger LOG = LoggerFactory.getLogger(BulkServerConnection.class);
-    private static final BulkSender.Limits LIMITS = new BulkSender.Limits(512 << 10, 16 << 20, false);
+    /** The window holds all that a download requests in one call, so the thread that reads it need not wait for the socket. */
+    private static final BulkSender.Limits LIMITS = new BulkSender.Limits(2 << 20, 16 << 20, false);
 
     /** Far more than the uploads and the pieces of downloads that a client has at once. */
     private static final int MAX_CALLS = 16_384;

@@ -18,11 +18,8 @@ public final class ExtentReader {
         void accept(ByteBuf bytes, int crc32c) throws IOException;
     }
 
-    /** Fits into the cache of a processor. Each chunk costs some system calls and wakes a thread. */
-    private static final int CHUNK_BYTES = 8 * ExtentFormat.BLOCK_BYTES;
-
-    /** The kernel does not read ahead for direct I/O. */
-    private static final int DIRECT_CHUNK_BYTES = 2 * CHUNK_BYTES;
+    /** Each chunk costs some system calls and wakes a thread in both processes. The kernel does not read ahead for direct I/O. */
+    private static final int CHUNK_BYTES = 16 * ExtentFormat.BLOCK_BYTES;
 
     private final FileChannel channel;
     private final ExtentKey key;
@@ -55,7 +52,7 @@ public final class ExtentReader {
         // Reads the last block to its end, for the checksum.
         int last = (int) Math.min(location.length(), (long) ExtentFormat.blocks(end) * ExtentFormat.BLOCK_BYTES);
         while (from < end) {
-            int size = Math.min(direct == null ? CHUNK_BYTES : DIRECT_CHUNK_BYTES, last - from);
+            int size = Math.min(CHUNK_BYTES, last - from);
             int room = direct == null ? size : (int) DirectIo.roundUp(size) + DirectIo.PAGE_BYTES;
             ByteBuf memory = BulkMessage.BUFFERS.directBuffer(room, room);
             try {
@@ -66,14 +63,11 @@ public final class ExtentReader {
                 } else {
                     start = fillDirectly(direct, position, memory.nioBuffer(0, room), size);
                 }
-                for (int done = 0; done < size; done += CHUNK_BYTES) {
-                    int part = Math.min(CHUNK_BYTES, size - done);
-                    ByteBuf chunk = part == room ? memory : memory.slice(start + done, part);
-                    int crc = verify(chunk.nioBuffer(0, part), from, trailer);
-                    chunk.setIndex(Math.max(0, offset - from), Math.min(from + part, end) - from);
-                    lend(chunk, part, chunk.readableBytes() == part ? crc : Crc32c.of(chunk.nioBuffer()), sink);
-                    from += part;
-                }
+                ByteBuf chunk = size == room ? memory : memory.slice(start, size);
+                int crc = verify(chunk.nioBuffer(0, size), from, trailer);
+                chunk.setIndex(Math.max(0, offset - from), Math.min(from + size, end) - from);
+                lend(chunk, size, chunk.readableBytes() == size ? crc : Crc32c.of(chunk.nioBuffer()), sink);
+                from += size;
             } finally {
                 memory.release();
             }

@@ -113,6 +113,16 @@ class ExtentStoreTest {
         assertThatThrownBy(() -> store.contains(key)).hasMessageContaining("closed");
     }
 
+    @Test
+    void aFewLentBytesDoNotPinTheirBlock() throws Exception {
+        ExtentKey key = write(1, 1, data(200_000, 1), 200_000);
+        List<Integer> capacities = new ArrayList<>();
+
+        store.read(key, 70_000, 4096, false, (bytes, crc) -> capacities.add(bytes.capacity()));
+
+        assertThat(capacities).containsExactly(4096);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, 65_535, 65_536, 65_537, 1_000_000, 4 << 20})
     void readReturnsWhatWasWritten(int size) throws Exception {
