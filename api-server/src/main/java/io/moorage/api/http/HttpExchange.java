@@ -1,6 +1,8 @@
 package io.moorage.api.http;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.common.io.ByteStreams;
+import com.google.common.primitives.Longs;
 import io.javalin.http.Context;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.limits.RequestAllowance;
@@ -34,6 +36,8 @@ public final class HttpExchange {
     private static final Duration MAX_WAIT = Duration.ofSeconds(60);
     private static final List<String> STATE_PARAMETERS = List.of("snapshot", "at", "asOf");
     private static final int MAX_DISCARDED_BYTES = 8 << 20;
+    /** More than one part of an upload by the AWS tools, which has 8 MiB. */
+    private static final int MAX_DISCARDED_UPLOAD_BYTES = 16 << 20;
     /** Clients commonly send bodies up to this size without {@code Expect: 100-continue}. */
     private static final int SHORT_BODY_BYTES = 1 << 20;
     /** The answer to a write is not paced up to this size, like headers. */
@@ -43,6 +47,7 @@ public final class HttpExchange {
 
     private final Context context;
     private final String requestId;
+    private boolean isBodyOpen;
     private final RequestPipeline pipeline;
     private final RequestAllowance allowance;
     private final List<BatchedRequest> batched = new ArrayList<>();
@@ -247,12 +252,26 @@ public final class HttpExchange {
     void discardShortBody() {
         long length = bodyLength();
         if (length > 0 && length <= SHORT_BODY_BYTES && context.header("Expect") == null) {
-            try {
-                new BodyStreams.PacedInputStream(context.req().getInputStream(), pipeline.minBytesPerSecond, () -> 0)
-                        .transferTo(OutputStream.nullOutputStream());
-            } catch (IOException e) {
-                context.header("Connection", "close");
-            }
+            discardBody();
+        }
+    }
+
+    /** Like {@link #discardShortBody}, for an upload that was refused halfway. Python's clients read no answer while they send. */
+    void discardBegunBody() {
+        Long decoded = Longs.tryParse(header("x-amz-decoded-content-length"));
+        long length = decoded != null ? decoded : context.req().getContentLengthLong();
+        if (isBodyOpen && length > 0 && length <= MAX_DISCARDED_UPLOAD_BYTES) {
+            discardBody();
+        }
+    }
+
+    private void discardBody() {
+        try {
+            InputStream body = new BodyStreams.PacedInputStream(
+                    context.req().getInputStream(), pipeline.minBytesPerSecond, () -> 0);
+            ByteStreams.exhaust(ByteStreams.limit(body, MAX_DISCARDED_UPLOAD_BYTES));
+        } catch (IOException e) {
+            context.header("Connection", "close");
         }
     }
 
@@ -271,6 +290,7 @@ public final class HttpExchange {
 
     /** The body. Reading fails if it arrives more slowly than {@code limits.min-bytes-per-second}. */
     public InputStream bodyStream() throws IOException {
+        isBodyOpen = true;
         InputStream body = new BodyStreams.PacedInputStream(
                 allowance.pace(context.req().getInputStream()), pipeline.minBytesPerSecond, allowance::waitedNanos);
         return bodySha256 == null ? body : new BodyStreams.SignedInputStream(body, bodySha256);

@@ -204,6 +204,8 @@ public final class RequestPipeline {
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_INTERNAL) {
                 LOG.error("request failed because of a bug", e);
+            } else if (e.code() == ErrorCode.ERROR_CODE_DISK_FULL || e.code() == ErrorCode.ERROR_CODE_QUOTA_EXCEEDED) {
+                exchange.discardBegunBody();
             }
             answer(exchange, clusterError(e));
         } catch (EofException e) {

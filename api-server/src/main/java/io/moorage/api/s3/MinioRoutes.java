@@ -6,7 +6,8 @@ import io.moorage.api.cluster.HealthApi;
 import io.moorage.api.errors.HttpError;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.s3.http.RequestHead;
-import io.moorage.api.s3.http.S3Target;
+import io.moorage.api.s3.http.S3ErrorCode;
+import io.moorage.api.s3.http.S3Exception;
 import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.util.List;
@@ -28,6 +29,8 @@ final class MinioRoutes {
 
     private static final Pattern ADMINISTRATION = Pattern.compile("/minio/(?:admin|kms)/v\\d+/(.*)");
 
+    private static final Pattern METRICS = Pattern.compile("/minio/(v2/metrics|metrics/v3|prometheus/metrics)(/.*)?");
+
     /** What replaces a call, by a word in its path. The first match counts. */
     private static final List<Map.Entry<Pattern, String>> REMEDIES = List.of(
             Map.entry(Pattern.compile("polic"), "use `moorage user create --grant`, or a bucket policy"),
@@ -44,7 +47,36 @@ final class MinioRoutes {
         return PROBES.contains(context.path())
                 && (context.method().equals(HandlerType.GET) || context.method().equals(HandlerType.HEAD))
                 && context.header("Authorization") == null
-                && !Objects.requireNonNullElse(context.queryString(), "").contains("Signature=");
+                && !isPresigned(context);
+    }
+
+    private static boolean isPresigned(Context context) {
+        return Objects.requireNonNullElse(context.queryString(), "").contains("Signature=");
+    }
+
+    /**
+     * Tells browsers and Prometheus where the console and the metrics are. MinIO serves both at its S3 port.
+     *
+     * @param restPort that this server listens on
+     */
+    static void refuseOtherClients(Context context, int restPort) {
+        if (!context.method().equals(HandlerType.GET)
+                || Objects.requireNonNullElse(context.header("Authorization"), "")
+                        .startsWith("AWS")
+                || isPresigned(context)) {
+            return;
+        }
+        String remedy;
+        if (METRICS.matcher(context.path()).matches()) {
+            remedy = "the metrics are at /storage/metrics of the REST port, " + restPort + ", and need credentials";
+        } else if (context.path().equals("/")
+                && Objects.requireNonNullElse(context.header("Accept"), "").startsWith("text/html")) {
+            remedy = "the console is at the REST port, " + restPort;
+        } else {
+            return;
+        }
+        throw new S3Exception(
+                S3ErrorCode.ACCESS_DENIED, "Access Denied: this is the S3 port of Moorage; " + remedy + ".");
     }
 
     static void probe(HttpExchange exchange, HealthApi health) throws IOException {
@@ -63,9 +95,9 @@ final class MinioRoutes {
     }
 
     /** Refuses the calls of {@code mc admin}. Read as S3, they would store their bodies in a bucket named minio, and seem to succeed. */
-    static void refuseAdministration(RequestHead head, List<String> domains) {
+    static void refuseAdministration(RequestHead head) {
         Matcher call = ADMINISTRATION.matcher(head.rawPath());
-        if (call.matches() && S3Target.bucketInHost(head.host(), domains).isEmpty()) {
+        if (call.matches()) {
             String remedy = REMEDIES.stream()
                     .filter(entry -> entry.getKey().matcher(call.group(1)).find())
                     .map(Map.Entry::getValue)

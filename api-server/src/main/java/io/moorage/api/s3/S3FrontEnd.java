@@ -70,6 +70,7 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
     private final HealthApi health;
     private final SecurityTokenService sts;
     private final List<String> domains;
+    private final int restPort;
     private final RequestPipeline pipeline;
 
     S3FrontEnd(
@@ -93,6 +94,7 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
         this.health = health;
         this.sts = sts;
         this.domains = config.s3().domains();
+        this.restPort = config.server().port();
         this.pipeline = new RequestPipeline(this, config, metrics, accessLog, audit, limiter);
     }
 
@@ -124,8 +126,9 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
             websites.serve(http, head, website.get());
             return;
         }
-        if (mount.isEmpty()) {
-            MinioRoutes.refuseAdministration(head, domains);
+        if (mount.isEmpty() && S3Target.bucketInHost(head.host(), domains).isEmpty()) {
+            MinioRoutes.refuseAdministration(head);
+            MinioRoutes.refuseOtherClients(http.context(), restPort);
         }
         S3Target target = S3Target.parse(head.rawPath(), mount, head.host(), domains);
         if (SecurityTokenService.isRequest(head, target)) {

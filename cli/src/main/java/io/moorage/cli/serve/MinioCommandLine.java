@@ -147,6 +147,13 @@ public final class MinioCommandLine {
                 : Optional.empty();
     }
 
+    /** Returns the warning for a server without TLS whose command names a directory of certificates. */
+    static Optional<String> describeEmptyCertificates(SettingSource source) {
+        return source.find(CERTS_DIR)
+                .map(directory -> "--certs-dir has no effect, because there is no public.crt in " + directory.text()
+                        + "; this server speaks plain HTTP");
+    }
+
     /** Refuses a directory that has certificate or key files but no public.crt: it would give plain HTTP. */
     private static void refuseStrayFiles(SettingSource.Setting setting, Path directory) {
         Optional<String> stray = Stream.ofNullable(directory.toFile().list())

@@ -53,7 +53,7 @@ final class MinioVariables {
             Map.entry("COMPRESS.*", "set spec.compression of each Volume"),
             Map.entry(
                     "PROMETHEUS.*", "the metrics are at /storage/metrics of the console's port, and need credentials"),
-            Map.entry("NOTIFY_.*", "see the notification targets in docs/reference/s3-buckets.md"),
+            Map.entry("NOTIFY_.*", "see the notification targets in docs/reference/s3.md"),
             Map.entry("IDENTITY_.*", "see docs/how-to/sign-in.md"),
             Map.entry("AUDIT_.*|LOG.*|HTTP_TRACE", "use MOORAGE_AUDIT_FILE, MOORAGE_LOG_LEVEL and MOORAGE_LOG_ACCESS"),
             Map.entry("CONFIG.*|OPTS", "set variables and options directly, as with env_file of Compose"),
@@ -101,6 +101,20 @@ final class MinioVariables {
                 .or(() -> isMiniosCommand ? Optional.of("*") : Optional.empty())
                 .ifPresent(origins -> variables.put("MOORAGE_S3_CORS_ORIGINS", origins));
         return variables;
+    }
+
+    /** Rewrites an API server's message about a key that {@link #forParts} has filled, so that it names the user's variable. */
+    static String nameSources(String message, ServeSettings settings) {
+        String named = message;
+        for (String variable :
+                List.of("MINIO_SITE_REGION", "MINIO_REGION", "MINIO_REGION_NAME", "MINIO_API_CORS_ALLOW_ORIGIN")) {
+            boolean isObeyed = settings.environment().containsKey(variable)
+                    && settings.warnings().stream().noneMatch(warning -> warning.startsWith(variable + " "));
+            if (isObeyed) {
+                named = named.replace(variable.contains("CORS") ? "s3.cors-origins" : "s3.region", variable);
+            }
+        }
+        return named;
     }
 
     /** Returns a warning for each MINIO_ variable that no setting has read. They show no values, which may be secrets. */

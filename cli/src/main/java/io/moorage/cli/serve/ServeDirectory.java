@@ -117,8 +117,15 @@ final class ServeDirectory {
     }
 
     private static void checkPorts(ServeSettings settings) {
-        checkPort(settings.address(), settings.port(), "--port (MOORAGE_PORT)");
-        checkPort(settings.s3Address(), settings.s3Port(), "--s3-port (MOORAGE_S3_PORT)");
+        boolean isMinios = settings.hasMiniosOptions();
+        checkPort(
+                settings.address(),
+                settings.port(),
+                isMinios ? "--console-address" : "--port (MOORAGE_PORT) or --address");
+        checkPort(
+                settings.s3Address(),
+                settings.s3Port(),
+                isMinios ? "--address" : "--s3-port (MOORAGE_S3_PORT) or --address");
         if (settings.kubernetesPort().orElse(0) != 0) {
             checkPort(
                     InetAddress.getLoopbackAddress(),
@@ -136,7 +143,7 @@ final class ServeDirectory {
             throw Failure.of(
                     ExitCode.CONFLICT,
                     "cannot listen on port " + port + " of " + address.getHostAddress() + ": " + Reasons.of(e)
-                            + "; choose another " + setting + " or --address, or stop the program that has the port",
+                            + "; choose another " + setting + ", or stop the program that has the port",
                     e);
         }
     }

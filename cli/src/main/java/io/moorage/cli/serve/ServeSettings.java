@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 /**
  * The checked settings of {@code moorage serve}.
  *
+ * @param hasMiniosOptions whether the command is {@code server}
  * @param address that REST and the console listen on
  * @param s3Address that the port of S3 listens on
  * @param kubernetesPort 0 for any free port; empty for none
@@ -34,10 +35,11 @@ import java.util.stream.Stream;
  * @param s3Domains empty to keep the stored ones
  * @param resources documents to apply
  * @param environment has further settings of the storage node and the API server
- * @param warnings about variables that have no effect
+ * @param warnings about settings that have no effect
  */
 record ServeSettings(
         Path directory,
+        boolean hasMiniosOptions,
         InetAddress address,
         int port,
         InetAddress s3Address,
@@ -94,6 +96,7 @@ record ServeSettings(
         }
         return new ServeSettings(
                 directory,
+                isMinios,
                 listeners.rest().getAddress(),
                 port,
                 listeners.s3().getAddress(),
@@ -115,7 +118,10 @@ record ServeSettings(
                         .orElse(List.of()),
                 MinioVariables.forParts(source, isMinios),
                 // Last, when all others have read their variables.
-                MinioVariables.describeUnread(source));
+                Stream.concat(
+                                MinioVariables.describeUnread(source).stream(),
+                                tls ? Stream.empty() : MinioCommandLine.describeEmptyCertificates(source).stream())
+                        .toList());
     }
 
     private static Listeners listeners(SettingSource source) {
@@ -188,12 +194,19 @@ record ServeSettings(
             return Optional.empty();
         }
         if (id.isEmpty() || secret.isEmpty()) {
-            String given = id.or(() -> secret).orElseThrow().name();
-            throw Failure.usage(given + " is set, but "
-                    + (given.contains("MINIO_")
+            Setting given = id.or(() -> secret).orElseThrow();
+            throw Failure.usage(given.name() + " is set, but "
+                    + (isMinios(given)
                             ? (id.isEmpty() ? "MINIO_ROOT_USER" : "MINIO_ROOT_PASSWORD")
                             : (id.isEmpty() ? "MOORAGE_ACCESS_KEY" : "MOORAGE_SECRET_KEY"))
                     + " is not; set both, or neither for a random key");
+        }
+        if (isMinios(id.get())
+                && isMinios(secret.get())
+                && id.get().name().contains("_ROOT_") != secret.get().name().contains("_ROOT_")) {
+            throw Failure.usage(
+                    id.get().name() + " and " + secret.get().name()
+                            + " belong to different keys; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, and remove the older names");
         }
         Optional<String> problem =
                 ImportedKeys.findProblem(id.get().text(), secret.get().text());
@@ -205,13 +218,19 @@ record ServeSettings(
         return Optional.of(new AccessKey(id.get().text(), secret.get().text()));
     }
 
+    private static boolean isMinios(Setting setting) {
+        return setting.name().contains("MINIO_");
+    }
+
     private static Path tlsDirectory(Setting setting) {
         Path directory = UserText.path(setting.text()).toAbsolutePath().normalize();
         try {
             TlsIdentity.open(directory).close();
             return directory;
         } catch (ConfigException e) {
-            throw setting.refuse("it must have a certificate in tls.crt and its key in tls.key: " + Reasons.of(e));
+            throw setting.refuse(
+                    "it must have a certificate and its key, in tls.crt and tls.key or in public.crt and private.key: "
+                            + Reasons.of(e));
         }
     }
 

@@ -221,7 +221,7 @@ public final class ServedCluster {
                             settings.directory());
             return key;
         } catch (ConfigException e) {
-            throw Failure.of(ExitCode.USAGE, Reasons.of(e), e);
+            throw Failure.of(ExitCode.USAGE, MinioVariables.nameSources(Reasons.of(e), settings), e);
         }
     }
 

@@ -8,6 +8,8 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.rest.AccessKey;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,6 +57,7 @@ class ServeSettingsTest {
                 "MOORAGE_ADDRESS=:9000 | it must be an IP address without a port",
                 "MOORAGE_ACCESS_KEY=app | MOORAGE_SECRET_KEY is not",
                 "MINIO_ROOT_USER=app MINIO_ROOT_PASSWORD=short | MINIO_ROOT_PASSWORD must have 8 to 128",
+                "MINIO_ROOT_USER=new MINIO_ACCESS_KEY=old MINIO_SECRET_KEY=12345678 | belong to different keys",
                 "MOORAGE_SECRET_KEY=12345678 MOORAGE_SECRET_KEY_FILE=/x | are both set",
                 "MOORAGE_ACCESS_KEY=app MOORAGE_SECRET_KEY_FILE=/missing | that file cannot be read",
                 "MOORAGE_BUCKETS=Photos | 'Photos' cannot name a bucket",
@@ -174,6 +177,27 @@ class ServeSettingsTest {
                 .doesNotContain("hidden");
         assertThat(parse("MOORAGE_BUCKETS=aaa MINIO_DEFAULT_BUCKETS=bbb").warnings())
                 .hasSize(1);
+    }
+
+    @Test
+    void messagesNameWhatMiniosUserHasWritten() throws IOException {
+        assertThat(parseAsMinio(
+                                "A=b",
+                                MinioCommandLine.CERTS_DIR,
+                                directory.resolve("none").toString())
+                        .warnings())
+                .singleElement()
+                .asString()
+                .contains("--certs-dir", "plain HTTP");
+        assertThat(MinioVariables.nameSources("s3.region 'X'", parse("MINIO_REGION=X MINIO_REGION_NAME=y")))
+                .isEqualTo("MINIO_REGION 'X'");
+        assertThat(MinioVariables.nameSources("s3.region 'X'", parse("MOORAGE_S3_REGION=X MINIO_REGION=y")))
+                .isEqualTo("s3.region 'X'");
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            ServeSettings settings =
+                    parseAsMinio("A=b", MinioCommandLine.CONSOLE_ADDRESS, "127.0.0.1:" + taken.getLocalPort());
+            assertThatThrownBy(() -> ServeDirectory.lock(settings)).hasMessageContaining("another --console-address,");
+        }
     }
 
     @Test

@@ -211,10 +211,10 @@ final class MissingExtents {
         long unknown = overdueDownloads()
                 .filter(item -> item.state == State.DOUBTFUL || item.state == State.UNUSED)
                 .count();
-        String text = overdue() + " extents to fetch";
+        String text = overdue() + " extents are missing or damaged";
         if (unavailable > 0) {
             text += "; " + unavailable
-                    + " are in use and cannot be fetched now, and `moorage fsck` names files that cannot be read";
+                    + " are in use, and no other copy of them can be read now; `moorage fsck` names the files that cannot be read";
         }
         if (unknown > 0) {
             text += "; " + unknown

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -408,6 +409,23 @@ class S3OptionsTest {
                 .map(probe ->
                         SignedHttp.unsigned("GET", "/minio/health/" + probe, "").status())
                 .containsExactly(200, 200, 200, 412, 403);
+    }
+
+    @Test
+    void browsersAndPrometheusLearnOfTheRestPort() throws Exception {
+        for (Map.Entry<String, String> each : Map.of(
+                        "/", "the console is at", "/minio/v2/metrics/cluster", "/storage/metrics")
+                .entrySet()) {
+            HttpResponse<String> answer = HttpClient.newHttpClient()
+                    .send(
+                            HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + S3Fixture.port() + each.getKey()))
+                                    .header("Accept", "text/html,*/*")
+                                    .build(),
+                            HttpResponse.BodyHandlers.ofString());
+
+            assertThat(answer.statusCode()).isEqualTo(403);
+            assertThat(answer.body()).contains(each.getValue());
+        }
     }
 
     @Test
