@@ -2,7 +2,7 @@
 """Measures the erasure code 4+2 on six local nodes, by turns with three copies on the same cluster.
 
 Then it times the healing of a wiped disk: of shards beside MinIO with six drives, and of copies beside another build.
-Prints a table in Markdown. Needs Linux and Python 3.10; docs/costs.md describes the method.
+Prints a table in Markdown. Needs Linux and Python 3.10; docs/performance.md describes the method.
 """
 
 import argparse

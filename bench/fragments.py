@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Overwrites scattered blocks of a new file on a mount, and prints how long the writer waits. docs/costs.md has results.
+"""Overwrites scattered blocks of a new file on a mount, and prints how long the writer waits. docs/performance.md has results.
 
 Each write adds two extents, so the file reaches its limit after 32,768 of them unless it is compacted.
 """

@@ -12,8 +12,8 @@
 #   E2E_TUTORIALS      false: leave out e2e/tutorials.sh, which needs curl, aws and the local ports 8000 and 9000; true
 #   E2E_NEXT_IMAGE     image for the rolling update; by default only configuration and resources change
 #   E2E_TREE           directory to store; docs, charts and sources of this checkout
-#   E2E_BULK_MIB       MiB of random data to store beside the tree; 192 (docs/costs.md: 1024)
-#   E2E_VOLUMES        volumes to create at once; 50 (docs/costs.md: 500)
+#   E2E_BULK_MIB       MiB of random data to store beside the tree; 192 (docs/performance.md: 1024)
+#   E2E_VOLUMES        volumes to create at once; 50 (docs/performance.md: 500)
 set -euo pipefail
 home=$(cd "$(dirname "$0")/.." && pwd)
 # shellcheck source=deploy/e2e/common.sh

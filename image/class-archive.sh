@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes the class archive of the container image, with the image's own JVM and jars. The build runs it; see docs/decisions/0011.
+# Makes the class archive of the container image, with the image's own JVM and jars. The build runs it; see docs/development/design/runtime.md.
 #
 #   image/class-archive.sh IMAGE.tar LIBRARIES FILES
 #

@@ -8,7 +8,7 @@
   </parent>
   <artifactId>moorage-image</artifactId>
   <name>Moorage: container image</name>
-  <description>One image with the programs that run in Kubernetes. Built with the profile image; see docs/decisions/0008.</description>
+  <description>One image with the programs that run in Kubernetes. Built with the profile image; see docs/development/design/runtime.md.</description>
 
   <properties>
     <!-- Needs Java 24 or newer, and glibc and libstdc++ for RocksDB. Needs no shell. The digest fixes the content; renew it for

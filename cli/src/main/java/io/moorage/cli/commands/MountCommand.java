@@ -80,7 +80,7 @@ public final class MountCommand extends CliCommand {
     @Option(
             names = "--exclusive",
             description =
-                    "refuse all other writers, and work as a local disk does: small files are much faster, and changes are durable after fsync")
+                    "refuse all other writers, and send changes in the background: small files are much faster, and changes are durable after fsync")
     private boolean exclusive;
 
     @Option(
