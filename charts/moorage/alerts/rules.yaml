@@ -43,7 +43,7 @@ groups:
         annotations:
           runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclusternotready
           summary: StorageCluster {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} is not ready.
-          description: No API server answers, or the cluster has not started.
+          description: No API server answers, the cluster has not started, or files are lost. The message of the condition Ready says which.
       - alert: MoorageRequestsFail
         # 507 says that a disk or quota is full. Ten errors are the least, so that one failure among few requests is no alert.
         expr: >-
@@ -362,7 +362,7 @@ groups:
         annotations:
           runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountleasenotrenewed
           summary: The mount of {{ $labels.volume }} on {{ $labels.node }} cannot renew its lease.
-          description: When the lease ends, the mount loses its locks, and files with unsent writes give errors.
+          description: When the lease ends, other writers can take the locks and the directory of the mount. Its unsent writes then give errors.
       - alert: MoorageMountLeaseLost
         expr: >-
           max by (node, volume) (increase(moorage_mount_lease_losses_total[1h]) > 0
