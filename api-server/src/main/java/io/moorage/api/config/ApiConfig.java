@@ -295,29 +295,139 @@ public record ApiConfig(
 
     private static ApiConfig load(Path file, Map<String, String> environment, long heapBytes) throws ConfigException {
         ConfigSource settings = ConfigSource.read(file, environment);
+        ApiConfig config = build(settings, heapBytes);
+        settings.check(false);
+        return config;
+    }
+
+    /** Returns all keys with their defaults, ranges and descriptions, for the reference. */
+    public static List<ConfigSource.Key> describeKeys() throws ConfigException {
+        ConfigSource settings = ConfigSource.read(null, Map.of());
+        build(settings, Long.MAX_VALUE);
+        return settings.keys();
+    }
+
+    private static ApiConfig build(ConfigSource settings, long heapBytes) {
+        ApiConfig defaults =
+                new ApiConfig(null, null, null, null, null, null, null, null, null, null, null, null, null, null);
         ApiConfig config = new ApiConfig(
                 new Server(
-                        settings.text("server.host", null),
-                        number(settings, "server.port", 0, 65535),
-                        number(settings, "server.shutdown-seconds", -1, Integer.MAX_VALUE),
-                        settings.path("server.tls-directory", null),
-                        networks(settings, "server.trusted-proxies")),
-                new Administration(number(settings, "administration.port", 0, 65535)),
-                new Metrics(settings.text("metrics.host", null), number(settings, "metrics.port", -1, 65535)),
-                new Health(settings.text("health.host", null), number(settings, "health.port", -1, 65535)),
-                new Tls(settings.path("tls.directory", null)),
+                        settings.text("server.host", defaults.server().host(), "Address of REST, KV and /s3."),
+                        number(
+                                settings,
+                                "server.port",
+                                defaults.server().port(),
+                                0,
+                                65535,
+                                "Port of REST, KV and /s3."),
+                        number(
+                                settings,
+                                "server.shutdown-seconds",
+                                defaults.server().shutdownSeconds(),
+                                -1,
+                                Integer.MAX_VALUE,
+                                "Time for running requests after a stop signal."),
+                        settings.path(
+                                "server.tls-directory",
+                                null,
+                                "Directory with tls.crt and tls.key for HTTPS on the ports of REST,"
+                                        + " administration and S3. Required unless they listen on a loopback address."),
+                        networks(
+                                settings,
+                                "server.trusted-proxies",
+                                "Networks of proxies that may name the client's address, by headers or by the"
+                                        + " PROXY protocol. In a StorageCluster: spec.api.trustedProxies.")),
+                new Administration(number(
+                        settings,
+                        "administration.port",
+                        defaults.administration().port(),
+                        0,
+                        65535,
+                        "Serves the routes for nodes, groups, users and configuration, which server.port"
+                                + " then lacks. Default: none.")),
+                new Metrics(
+                        settings.text("metrics.host", defaults.metrics().host(), "Address of the metrics."),
+                        number(
+                                settings,
+                                "metrics.port",
+                                defaults.metrics().port(),
+                                -1,
+                                65535,
+                                "Port of the metrics; -1 for none.")),
+                new Health(
+                        settings.text("health.host", defaults.health().host(), "Address of the probes."),
+                        number(
+                                settings,
+                                "health.port",
+                                defaults.health().port(),
+                                -1,
+                                65535,
+                                "Port of the liveness and readiness probes, without TLS and credentials; -1 for"
+                                        + " none.")),
+                new Tls(settings.path(
+                        "tls.directory",
+                        null,
+                        "Directory with tls.crt, tls.key and ca.crt for calls to storage nodes and for"
+                                + " the metrics port.")),
                 kubernetes(settings),
                 new Limits(
-                        number(settings, "limits.concurrent-requests", 0, 100_000),
-                        number(settings, "limits.concurrent-uploads", 0, 10_000),
-                        number(settings, "limits.min-bytes-per-second", -1, Integer.MAX_VALUE),
-                        number(settings, "limits.idle-seconds", -1, Integer.MAX_VALUE)),
-                new Log(settings.text("log.level", null), settings.flag("log.access", false)),
-                new Audit(settings.path("audit.file", null), settings.flag("audit.reads", false)),
-                s3(settings),
-                new Sessions(settings.path("sessions.keys-file", null)),
-                new Webhooks(networks(settings, "webhooks.allow")),
-                new Keys(settings.text("kv.default-volume", null)),
+                        number(
+                                settings,
+                                "limits.concurrent-requests",
+                                defaults.limits().concurrentRequests(),
+                                0,
+                                100_000,
+                                "Further requests get 503 with Retry-After, except for a reserve for users who"
+                                        + " run few."),
+                        number(
+                                settings,
+                                "limits.concurrent-uploads",
+                                defaults.limits().concurrentUploads(),
+                                0,
+                                10_000,
+                                "Further uploads wait, and get 503 at their deadline. They have the same reserve"
+                                        + " as requests."),
+                        number(
+                                settings,
+                                "limits.min-bytes-per-second",
+                                defaults.limits().minBytesPerSecond(),
+                                -1,
+                                Integer.MAX_VALUE,
+                                "Slower uploads are cut after 30 s."),
+                        number(
+                                settings,
+                                "limits.idle-seconds",
+                                defaults.limits().idleSeconds(),
+                                -1,
+                                Integer.MAX_VALUE,
+                                "Idle connections are closed after this time.")),
+                new Log(
+                        settings.text(
+                                "log.level",
+                                defaults.log().level(),
+                                "ERROR, WARN, INFO or DEBUG. PATCH /storage/config changes it."),
+                        settings.flag(
+                                "log.access",
+                                false,
+                                "Writes a line for each request to the server's log, by the logger `access`."
+                                        + " PATCH /storage/config changes it.")),
+                new Audit(
+                        settings.path("audit.file", null, "File of the audit log. Default: standard output."),
+                        settings.flag("audit.reads", false, "Whether the audit log also records successful reads.")),
+                s3(settings, defaults.s3()),
+                new Sessions(settings.path(
+                        "sessions.keys-file",
+                        null,
+                        "Keys for session tokens. Without it there are no temporary credentials.")),
+                new Webhooks(networks(
+                        settings,
+                        "webhooks.allow",
+                        "Private networks, such as 10.0.0.0/8, that webhooks may deliver to. In a"
+                                + " StorageCluster: spec.api.webhookNetworks.")),
+                new Keys(settings.text(
+                        "kv.default-volume",
+                        defaults.keys().defaultVolume(),
+                        "Volume of /submit and the other routes that name none.")),
                 CacheConfig.read(settings, heapBytes));
         if (!Log.LEVELS.contains(config.log().level())) {
             settings.addProblem("log.level '" + config.log().level() + "' must be ERROR, WARN, INFO or DEBUG");
@@ -330,7 +440,6 @@ public record ApiConfig(
                 VOLUME,
                 "the name of a volume, and not 'system'");
         config.checkHasTls(settings);
-        settings.check(false);
         return config;
     }
 
@@ -356,9 +465,9 @@ public record ApiConfig(
         }
     }
 
-    private static List<IpRange> networks(ConfigSource settings, String key) {
+    private static List<IpRange> networks(ConfigSource settings, String key, String description) {
         List<IpRange> networks = new ArrayList<>();
-        for (String text : settings.list(key)) {
+        for (String text : settings.list(key, description)) {
             IpRange.parse(text)
                     .ifPresentOrElse(
                             networks::add,
@@ -368,16 +477,29 @@ public record ApiConfig(
         return networks;
     }
 
-    private static int number(ConfigSource settings, String key, int min, int max) {
-        return (int) settings.number(key, 0, min, max);
+    private static int number(ConfigSource settings, String key, int fallback, int min, int max, String description) {
+        return (int) settings.number(key, fallback, min, max, description);
     }
 
     private static Kubernetes kubernetes(ConfigSource settings) {
         Kubernetes kubernetes = new Kubernetes(
-                settings.text("kubernetes.cluster", null),
-                settings.text("kubernetes.namespace", null),
-                settings.path("kubernetes.kubeconfig", null),
-                settings.text("kubernetes.server", null));
+                settings.text(
+                        "kubernetes.cluster", null, "Required. Name of the StorageCluster that the server serves."),
+                settings.text(
+                        "kubernetes.namespace",
+                        null,
+                        "Its namespace. Default: the pod's own, or else that of the kubeconfig's current"
+                                + " context."),
+                settings.path(
+                        "kubernetes.kubeconfig",
+                        null,
+                        "File with the address and credentials of the Kubernetes API. Default: the"
+                                + " service account, or the file in KUBECONFIG."),
+                settings.text(
+                        "kubernetes.server",
+                        null,
+                        "Instead of a kubeconfig: URL of a Kubernetes API that asks for no credentials,"
+                                + " such as that of `kubectl proxy`."));
         checkPattern(
                 settings,
                 "kubernetes.server",
@@ -397,18 +519,45 @@ public record ApiConfig(
         return kubernetes;
     }
 
-    private static S3 s3(ConfigSource settings) {
+    private static S3 s3(ConfigSource settings, S3 defaults) {
         S3 s3 = new S3(
-                settings.text("s3.host", null),
-                number(settings, "s3.port", -1, 65535),
-                settings.text("s3.region", null),
-                settings.list("s3.domains"),
-                number(settings, "s3.day-seconds", 0, 86_400),
-                settings.path("s3.encryption-keys-file", null),
-                settings.flag("s3.signature-v2", true),
-                settings.flag("s3.strict-buckets", false),
-                settings.flag("s3.block-public-access", false),
-                settings.list("s3.cors-origins"));
+                settings.text("s3.host", defaults.host(), "Address of S3."),
+                number(
+                        settings,
+                        "s3.port",
+                        defaults.port(),
+                        -1,
+                        65535,
+                        "Port of S3. With -1, S3 is only below /s3 of the REST port."),
+                settings.text(
+                        "s3.region", defaults.region(), "Region in responses. Requests may be signed for any region."),
+                settings.list("s3.domains", "Host names below which buckets are subdomains."),
+                number(
+                        settings,
+                        "s3.day-seconds",
+                        defaults.daySeconds(),
+                        0,
+                        86_400,
+                        "Length of a day in lifecycle rules; less for tests."),
+                settings.path("s3.encryption-keys-file", null, "Your own keys for SSE-S3."),
+                settings.flag(
+                        "s3.signature-v2",
+                        true,
+                        "Accepts Signature Version 2. In a StorageCluster: spec.api.s3.signatureV2."),
+                settings.flag(
+                        "s3.strict-buckets",
+                        false,
+                        "CreateBucket turns ACLs off and blocks public access. In a StorageCluster:"
+                                + " spec.api.s3.strictBuckets."),
+                settings.flag(
+                        "s3.block-public-access",
+                        false,
+                        "Every bucket has the whole public access block. In a StorageCluster:"
+                                + " spec.api.s3.blockPublicAccess."),
+                settings.list(
+                        "s3.cors-origins",
+                        "Origins, each with at most one *, whose pages may send any request to buckets"
+                                + " without CORS rules."));
         for (String origin : s3.corsOrigins()) {
             checkPattern(
                     settings,
@@ -427,7 +576,11 @@ public record ApiConfig(
                     DNS_LABEL + "([.]" + DNS_LABEL + ")*",
                     "the name of a host, such as s3.example.org");
         }
-        if (settings.text("s3.default-volume", null) != null) {
+        if (settings.text(
+                        "s3.default-volume",
+                        null,
+                        "Has no effect, because each bucket is a volume. It is accepted with a warning.")
+                != null) {
             LoggerFactory.getLogger(ApiConfig.class)
                     .warn(
                             "s3.default-volume has no effect, because each new bucket is a volume of its own; remove the key");

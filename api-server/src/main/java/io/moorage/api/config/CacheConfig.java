@@ -18,16 +18,30 @@ final class CacheConfig {
     static CacheSettings read(ConfigSource source, long heapBytes) {
         // Whole mebibytes, for the log and for messages.
         long quarter = Math.max(CacheSettings.MIN_BYTES, (heapBytes / 4) >> 20 << 20);
-        String directory = source.path("cache.directory", "");
+        String directory = source.path(
+                "cache.directory", "", "Directory of the cache's disk tier. Set it together with cache.disk-size.");
         CacheSettings cache = new CacheSettings(
-                source.size("cache.memory-size", quarter, 0, MAX_BYTES),
+                source.size(
+                        "cache.memory-size",
+                        quarter,
+                        0,
+                        MAX_BYTES,
+                        "Cache of extents: from 16 MiB to half of the heap, or 0 for no cache. Default: a"
+                                + " quarter of the heap. In a StorageCluster: spec.api.cache.memorySize."),
                 directory.isBlank() ? null : Path.of(directory),
-                source.size("cache.disk-size", 0, CacheSettings.MIN_BYTES, MAX_BYTES),
+                source.size(
+                        "cache.disk-size",
+                        0,
+                        CacheSettings.MIN_BYTES,
+                        MAX_BYTES,
+                        "Size of the cache's disk tier. In a StorageCluster: spec.api.cache.diskSize."),
                 source.duration(
                         "cache.ttl",
                         CacheSettings.DEFAULT_TTL,
                         1000,
-                        Duration.ofDays(365).toMillis()));
+                        Duration.ofDays(365).toMillis(),
+                        "How long cached bytes stay after their last read. In a StorageCluster:"
+                                + " spec.api.cache.ttl."));
         String memory = "cache.memory-size '" + ByteSize.format(cache.memoryBytes()) + "'";
         String disk = "cache.disk-size '" + ByteSize.format(cache.diskBytes()) + "'";
         if (cache.isEnabled() && cache.memoryBytes() < CacheSettings.MIN_BYTES) {

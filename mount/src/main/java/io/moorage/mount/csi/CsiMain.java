@@ -51,9 +51,9 @@ public final class CsiMain {
     private final Path kubelet;
 
     private CsiMain(ConfigSource config) throws ConfigException {
-        driver = config.text("csi.driver", "csi.moorage.io");
-        machine = config.text("csi.machine", "localhost");
-        kubelet = Path.of(config.text("csi.kubelet-directory", "/var/lib/kubelet"));
+        driver = config.text("csi.driver", "csi.moorage.io", "Name of the CSI driver.");
+        machine = config.text("csi.machine", "localhost", "Name of the Kubernetes node.");
+        kubelet = Path.of(config.text("csi.kubelet-directory", "/var/lib/kubelet", "The kubelet's root directory."));
         config.check(/* refuseVariables= */ true);
     }
 

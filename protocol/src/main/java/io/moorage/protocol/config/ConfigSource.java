@@ -20,17 +20,34 @@ import java.util.stream.StreamSupport;
  * The settings of a program, from a YAML file and the environment, which wins. The key {@code network.service-port} is
  * {@code service-port} in the file's section {@code network}, or the variable {@code MOORAGE_NETWORK_SERVICE_PORT}.
  *
- * <p>A program asks for each key it knows, with default, unit and range, and then calls {@link #check}, which reports
- * all problems at once: values that do not fit, and keys that the program did not ask for. Not thread-safe.
+ * <p>A program asks for each key it knows, with default, unit, range and description, and then calls {@link #check},
+ * which reports all problems at once: values that do not fit, and keys that the program did not ask for. The reference
+ * of settings is generated from these calls. Not thread-safe.
  */
 public final class ConfigSource {
     private static final String PREFIX = "MOORAGE_";
+
+    /** What the value of a key is. Sizes count bytes, and durations milliseconds. */
+    public enum Kind {
+        TEXT,
+        NUMBER,
+        SIZE,
+        DURATION
+    }
+
+    /**
+     * A key as a program has asked for it. A text has no range.
+     *
+     * @param fallback may be null
+     */
+    public record Key(String name, Kind kind, String fallback, long min, long max, String description) {}
 
     private final Map<String, String> file = new TreeMap<>();
     private final Map<String, String> environment;
     /** Keys that the program asked for, by variable. */
     private final Map<String, String> known = new TreeMap<>();
 
+    private final List<Key> keys = new ArrayList<>();
     private final List<String> problems = new ArrayList<>();
 
     private ConfigSource(Map<String, String> environment) {
@@ -108,37 +125,48 @@ public final class ConfigSource {
         return PREFIX + key.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
     }
 
+    /** Returns the keys that the program has asked for. */
+    public List<Key> keys() {
+        return List.copyOf(keys);
+    }
+
     /** @param fallback may be null */
-    public String text(String key, String fallback) {
+    public String text(String key, String fallback, String description) {
+        keys.add(new Key(key, Kind.TEXT, fallback, 0, 0, description));
+        return value(key, fallback);
+    }
+
+    private String value(String key, String fallback) {
         known.put(variable(key), key);
         return environment.getOrDefault(variable(key), file.getOrDefault(key, fallback));
     }
 
     /** A file or directory, in which ~ is the home directory. @param fallback may be null */
-    public String path(String key, String fallback) {
-        String text = text(key, fallback);
+    public String path(String key, String fallback, String description) {
+        String text = text(key, fallback, description);
         return text != null && text.startsWith("~") ? UserText.path(text).toString() : text;
     }
 
     /** A YAML list, or text with commas. Empty if there is none. */
-    public List<String> list(String key) {
+    public List<String> list(String key, String description) {
         return Pattern.compile(",")
-                .splitAsStream(text(key, ""))
+                .splitAsStream(text(key, "", description))
                 .map(String::trim)
                 .filter(item -> !item.isEmpty())
                 .toList();
     }
 
-    public boolean flag(String key, boolean fallback) {
-        String text = text(key, Boolean.toString(fallback)).trim();
+    public boolean flag(String key, boolean fallback, String description) {
+        String text = text(key, Boolean.toString(fallback), description).trim();
         if (!text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
             problems.add(key + " '" + text + "' must be true or false");
         }
         return text.equalsIgnoreCase("true");
     }
 
-    public long number(String key, long fallback, long min, long max) {
-        String text = text(key, "");
+    public long number(String key, long fallback, long min, long max, String description) {
+        keys.add(new Key(key, Kind.NUMBER, Long.toString(fallback), min, max, description));
+        String text = value(key, "");
         if (text.isBlank()) {
             return fallback;
         }
@@ -151,8 +179,9 @@ public final class ConfigSource {
     }
 
     /** In bytes; written as {@link ByteSize#parse} allows. */
-    public long size(String key, long fallback, long min, long max) {
-        String text = text(key, "");
+    public long size(String key, long fallback, long min, long max, String description) {
+        keys.add(new Key(key, Kind.SIZE, Long.toString(fallback), min, max, description));
+        String text = value(key, "");
         if (text.isBlank()) {
             return fallback;
         }
@@ -172,8 +201,9 @@ public final class ConfigSource {
     }
 
     /** Written as {@link DurationText#parse(String)} allows. */
-    public Duration duration(String key, Duration fallback, long minMs, long maxMs) {
-        String text = text(key, "");
+    public Duration duration(String key, Duration fallback, long minMs, long maxMs, String description) {
+        keys.add(new Key(key, Kind.DURATION, Long.toString(fallback.toMillis()), minMs, maxMs, description));
+        String text = value(key, "");
         if (text.isBlank()) {
             return fallback;
         }

@@ -33,10 +33,12 @@ class SavedFilesTest {
             Files.writeString(
                     file, mark + "---\r\na:\r\n  keep: 1w\r\n  size: 1.5Gi\r\n  dir: ~/x\r\n---\r\n", charset);
             ConfigSource source = ConfigSource.read(file, Map.of());
-            assertThat(source.duration("a.keep", Duration.ZERO, 0, Long.MAX_VALUE))
+            assertThat(source.duration("a.keep", Duration.ZERO, 0, Long.MAX_VALUE, "A duration."))
                     .hasDays(7);
-            assertThat(source.size("a.size", 0, 0, Long.MAX_VALUE)).isEqualTo(3L << 29);
-            assertThat(Path.of(source.path("a.dir", ""))).isAbsolute().hasFileName("x");
+            assertThat(source.size("a.size", 0, 0, Long.MAX_VALUE, "A size.")).isEqualTo(3L << 29);
+            assertThat(Path.of(source.path("a.dir", "", "A path.")))
+                    .isAbsolute()
+                    .hasFileName("x");
             source.check(true);
         }
     }

@@ -10,6 +10,7 @@ import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
@@ -33,7 +34,6 @@ public record NodeConfig(
             "MOORAGE_MACHINE",
             "MOORAGE_NODE_MACHINE");
 
-    private static final String BIND = "0.0.0.0";
     private static final long MIB = 1024L * 1024;
 
     /**
@@ -135,53 +135,180 @@ public record NodeConfig(
         return config;
     }
 
+    /** Returns all keys with their defaults, ranges and descriptions, for the reference. */
+    public static List<ConfigSource.Key> describeKeys() throws ConfigException {
+        ConfigSource settings = ConfigSource.read(null, Map.of());
+        build(settings);
+        return settings.keys();
+    }
+
     private static NodeConfig build(ConfigSource settings) {
+        String bind = settings.text("network.bind", "0.0.0.0", "Address to listen on.");
         return new NodeConfig(
-                new Node(name(settings), settings.text("node.zone", ""), settings.text("node.machine", "")),
+                new Node(
+                        name(settings),
+                        settings.text("node.zone", "", "Failure domain of the node. The operator sets it."),
+                        settings.text(
+                                "node.machine",
+                                "",
+                                "Failure domain within the zone. The operator sets it as MOORAGE_MACHINE.")),
                 new Storage(
                         directory(settings),
-                        settings.size("storage.reserve-bytes", 0, MIB, Long.MAX_VALUE),
+                        settings.size(
+                                "storage.reserve-bytes",
+                                0,
+                                MIB,
+                                Long.MAX_VALUE,
+                                "With less free space the node refuses new data with 507; reads and deletes"
+                                        + " continue. Default: 1 GiB, or an eighth of the disk if that is less."),
                         (int) settings.number(
-                                "storage.max-format", StoreFormat.NEWEST, StoreFormat.FIRST, StoreFormat.NEWEST),
-                        settings.flag("upgrade.await-operator", false)),
+                                "storage.max-format",
+                                StoreFormat.NEWEST,
+                                StoreFormat.FIRST,
+                                StoreFormat.NEWEST,
+                                "Newest store format that the node agrees to. Under an operator, the"
+                                        + " lowest value of all nodes holds for every group. With the format of the"
+                                        + " previous release, that release can still be started after an upgrade,"
+                                        + " and features that need a newer format are unavailable."),
+                        settings.flag(
+                                "upgrade.await-operator",
+                                false,
+                                "Raises store formats only as far as the operator allows, which sets this"
+                                        + " in its pods. Otherwise a group is raised when its own members support a"
+                                        + " newer format.")),
                 new Network(
-                        settings.text("network.host", "127.0.0.1"),
-                        settings.text("network.bind", BIND),
-                        (int) settings.number("network.service-port", 9200, 0, 65535),
-                        (int) settings.number("network.raft-port", 9300, 0, 65535),
-                        (int) settings.number("network.metrics-port", 9091, 0, 65535),
-                        (int) settings.number("network.health-port", 9190, 0, 65535)),
-                tls(settings),
+                        settings.text("network.host", "127.0.0.1", "Address that other processes use."),
+                        bind,
+                        (int) settings.number(
+                                "network.service-port",
+                                9200,
+                                0,
+                                65535,
+                                "gRPC for API servers, the operator and other nodes."),
+                        (int) settings.number("network.raft-port", 9300, 0, 65535, "Raft between nodes."),
+                        (int) settings.number("network.metrics-port", 9091, 0, 65535, "Prometheus metrics."),
+                        (int) settings.number(
+                                "network.health-port",
+                                9190,
+                                0,
+                                65535,
+                                "gRPC health service for probes; the only port without TLS.")),
+                tls(settings, bind),
                 new Raft(
-                        settings.duration("raft.election-timeout", Duration.ofMillis(1500), 300, 60_000),
-                        settings.size("raft.snapshot-log-bytes", 64 * MIB, MIB, Long.MAX_VALUE),
-                        settings.number("raft.snapshot-log-entries", 50_000, 100, Long.MAX_VALUE),
-                        settings.number("raft.preserve-log-entries", 4096, 0, Long.MAX_VALUE),
-                        settings.size("raft.log-segment-bytes", 32 * MIB, 8 * MIB, 1024 * MIB),
-                        (int) settings.number("raft.max-batch-commands", 1024, 1, 4096),
-                        (int) settings.size("raft.max-batch-bytes", MIB, 64 * 1024, 4 * MIB),
-                        (int) settings.number("raft.max-in-flight-batches", 2, 1, 64),
-                        settings.size("raft.max-queued-bytes", 32 * MIB, MIB, 1024 * MIB)),
+                        settings.duration(
+                                "raft.election-timeout",
+                                Duration.ofMillis(1500),
+                                300,
+                                60_000,
+                                "A leader that sends no message for this long is replaced. One whose"
+                                        + " process has died is replaced after half a second, and in an idle group"
+                                        + " up to a third of this time later. Must be the same on all nodes."
+                                        + " `moorage up` sets 4s."),
+                        settings.size(
+                                "raft.snapshot-log-bytes",
+                                64 * MIB,
+                                MIB,
+                                Long.MAX_VALUE,
+                                "Log that a restart replays at most, plus the writes during the last flush."),
+                        settings.number(
+                                "raft.snapshot-log-entries",
+                                50_000,
+                                100,
+                                Long.MAX_VALUE,
+                                "Entries between two Raft snapshots, after which older log files are"
+                                        + " deleted. The state is also flushed every 2,000 entries, so a restart"
+                                        + " replays about that many at most."),
+                        settings.number(
+                                "raft.preserve-log-entries",
+                                4096,
+                                0,
+                                Long.MAX_VALUE,
+                                "Log entries that each group keeps for members that are away; a member"
+                                        + " further behind copies the state instead. The default takes 1 GiB under 4"
+                                        + " KiB puts by 256 clients, and 4 GiB at most. While all members are up to"
+                                        + " date, each snapshot deletes the log up to the previous one."),
+                        settings.size(
+                                "raft.log-segment-bytes",
+                                32 * MIB,
+                                8 * MIB,
+                                1024 * MIB,
+                                "Size of a log file. Logs are deleted in whole files."),
+                        (int) settings.number("raft.max-batch-commands", 1024, 1, 4096, "Commands in one log entry."),
+                        (int) settings.size(
+                                "raft.max-batch-bytes",
+                                MIB,
+                                64 * 1024,
+                                4 * MIB,
+                                "Bytes in one log entry. A larger command gets its own."),
+                        (int) settings.number(
+                                "raft.max-in-flight-batches",
+                                2,
+                                1,
+                                64,
+                                "Log entries in flight for each group. The second starts only if 128 commands or"
+                                        + " 256 KiB wait."),
+                        settings.size(
+                                "raft.max-queued-bytes",
+                                32 * MIB,
+                                MIB,
+                                1024 * MIB,
+                                "Commands that may wait in each group. Beyond this, clients get slow-down.")),
                 new Memory(
-                        settings.size("memory.block-cache-bytes", 64 * MIB, MIB, Long.MAX_VALUE),
-                        settings.size("memory.write-buffer-bytes", 64 * MIB, 4 * MIB, Long.MAX_VALUE)),
+                        settings.size(
+                                "memory.block-cache-bytes",
+                                64 * MIB,
+                                MIB,
+                                Long.MAX_VALUE,
+                                "RocksDB's block cache, which all groups share."),
+                        settings.size(
+                                "memory.write-buffer-bytes",
+                                64 * MIB,
+                                4 * MIB,
+                                Long.MAX_VALUE,
+                                "RocksDB's memtables, which all groups share.")),
                 new Extents(
-                        settings.size("extents.file-bytes", 256 * MIB, 8 * MIB, 16 * 1024 * MIB),
-                        settings.duration("extents.reader-grace", Duration.ofMinutes(10), 0, Long.MAX_VALUE),
-                        settings.duration("extents.orphan-grace", Duration.ofHours(24), 0, Long.MAX_VALUE),
-                        settings.duration("extents.audit-interval", Duration.ofMinutes(10), 100, Long.MAX_VALUE),
-                        settings.flag("extents.direct-writes", true)),
+                        settings.size(
+                                "extents.file-bytes", 256 * MIB, 8 * MIB, 16 * 1024 * MIB, "Size of an extent file."),
+                        settings.duration(
+                                "extents.reader-grace",
+                                Duration.ofMinutes(10),
+                                0,
+                                Long.MAX_VALUE,
+                                "How long deleted extents stay readable; 1 minute while the disk is nearly full."),
+                        settings.duration(
+                                "extents.orphan-grace",
+                                Duration.ofHours(24),
+                                0,
+                                Long.MAX_VALUE,
+                                "How long extents stay that were written but never committed."),
+                        settings.duration(
+                                "extents.audit-interval",
+                                Duration.ofMinutes(10),
+                                100,
+                                Long.MAX_VALUE,
+                                "How often a replica compares its extents with its state."),
+                        settings.flag(
+                                "extents.direct-writes",
+                                true,
+                                "Writes extents with direct I/O where the file system supports it.")),
                 new Scrub(
-                        settings.size("scrub.bytes-per-second", 32 * MIB, 64 * 1024, 64L * 1024 * MIB),
+                        settings.size(
+                                "scrub.bytes-per-second",
+                                32 * MIB,
+                                64 * 1024,
+                                64L * 1024 * MIB,
+                                "Reading rate of a scrub."),
                         settings.duration(
                                 "scrub.interval",
                                 Duration.ofDays(30),
                                 0,
-                                Duration.ofDays(3650).toMillis())));
+                                Duration.ofDays(3650).toMillis(),
+                                "Longest time between the starts of two scrubs. With 0s, only scrubSchedule of"
+                                        + " the StorageCluster starts them.")));
     }
 
     private static String name(ConfigSource settings) {
-        String name = settings.text("node.name", "");
+        String name = settings.text("node.name", "", "Required. Name of the node, a DNS label. NODE_ID sets it too.");
         if (name.isEmpty()) {
             settings.addProblem("node.name is missing: set it in the file, or MOORAGE_NODE_NAME (or NODE_ID)");
         } else if (!LABEL.matcher(name).matches()) {
@@ -191,12 +318,14 @@ public record NodeConfig(
         return name;
     }
 
-    private static Tls tls(ConfigSource settings) {
-        String directory = settings.path("tls.directory", "");
+    private static Tls tls(ConfigSource settings, String bind) {
+        String directory = settings.path(
+                "tls.directory",
+                "",
+                "Directory with tls.crt, tls.key and ca.crt. Required unless network.bind" + " is a loopback address.");
         if (!directory.isEmpty()) {
             return new Tls(Path.of(directory).toAbsolutePath().normalize());
         }
-        String bind = settings.text("network.bind", BIND);
         if (!isLoopback(bind)) {
             settings.addProblem(
                     "tls.directory is missing: set it to a directory with tls.crt, tls.key and ca.crt. Without TLS"
@@ -214,7 +343,10 @@ public record NodeConfig(
     }
 
     private static Path directory(ConfigSource settings) {
-        String directory = settings.path("storage.directory", "");
+        String directory = settings.path(
+                "storage.directory",
+                "",
+                "Required. Data directory, which one node at a time may use. STORAGE_ROOT sets it" + " too.");
         if (directory.isEmpty()) {
             settings.addProblem(
                     "storage.directory is missing: set it in the file, or MOORAGE_STORAGE_DIRECTORY (or STORAGE_ROOT)");
