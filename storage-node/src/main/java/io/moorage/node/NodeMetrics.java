@@ -39,10 +39,15 @@ final class NodeMetrics implements MeterBinder {
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        Gauge.builder("moorage.disk.free.bytes", space, DiskSpace::freeBytes).register(registry);
-        Gauge.builder("moorage.disk.capacity.bytes", space, DiskSpace::capacityBytes)
+        Gauge.builder("moorage.disk.free.bytes", space, DiskSpace::freeBytes)
+                .description("free space of the disk")
                 .register(registry);
-        Gauge.builder("moorage.disk.full", space, s -> s.isFull() ? 1 : 0).register(registry);
+        Gauge.builder("moorage.disk.capacity.bytes", space, DiskSpace::capacityBytes)
+                .description("size of the disk")
+                .register(registry);
+        Gauge.builder("moorage.disk.full", space, s -> s.isFull() ? 1 : 0)
+                .description("1 if less than the reserve is free, 0 if not")
+                .register(registry);
         sum(registry, "moorage.replicas", "replicas on this node", replica -> 1);
         Gauge.builder(
                         "moorage.replicas.locked",

@@ -1,6 +1,7 @@
 package io.moorage.api.http;
 
 import io.javalin.http.Context;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.io.EofException;
@@ -110,8 +112,11 @@ public final class RequestPipeline {
         /** The response to a request above a rate limit. The pipeline adds {@code Retry-After}. */
         HttpError rateLimited(String message);
 
-        /** Timer of the requests. The gauge of requests that would still be admitted has the same name with {@code .free}. */
-        String metricName();
+        /** Names and describes the timer of the requests. */
+        Timer.Builder requestTimer();
+
+        /** Names and describes the gauge of the requests that would still be admitted. */
+        Gauge.Builder<?> freeRequestsGauge(Supplier<Number> free);
 
         /** Tags of the timer, besides the status. */
         Tags metricTags(HttpExchange exchange);
@@ -155,7 +160,7 @@ public final class RequestPipeline {
         this.browsers = new BrowserGuard(config.server().host(), config.s3().domains());
         this.browsersOfS3Port = new BrowserGuard(config.s3().host(), config.s3().domains());
         this.s3Port = config.s3().port();
-        metrics.gauge(frontEnd.metricName() + ".free", slots, RequestSlots::free);
+        frontEnd.freeRequestsGauge(slots::free).register(metrics);
     }
 
     /** @param operation name of the operation in metrics; the handler may set a more precise one */
@@ -314,7 +319,7 @@ public final class RequestPipeline {
 
     private void record(HttpExchange exchange, long nanos) {
         Context context = exchange.context();
-        Timer.builder(frontEnd.metricName())
+        frontEnd.requestTimer()
                 .tags(frontEnd.metricTags(exchange))
                 .tag("status", Integer.toString(context.statusCode()))
                 .register(metrics)

@@ -8,8 +8,6 @@ import io.moorage.api.users.Users;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
-import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -51,13 +49,35 @@ public final class Busiest {
         users = new HeavyHitters<>(nanoTime);
         keys = new HeavyHitters<>(nanoTime);
         // Keys have no metrics: they are user data, which the readers of metrics may not see.
-        Map.of("volume", volumes, "user", users).forEach((label, source) -> {
-            for (Measure measure : Measure.values()) {
-                String name =
-                        "moorage.busiest." + label + "." + measure.name().toLowerCase(Locale.ROOT) + ".per.second";
-                metrics.add(new Metric(MultiGauge.builder(name).register(registry), label, source, measure));
-            }
-        });
+        metrics.add(new Metric(
+                MultiGauge.builder("moorage.busiest.volume.requests.per.second")
+                        .description("Requests of the ten volumes with the most, averaged over the last 30 to 60 s")
+                        .register(registry),
+                "volume",
+                volumes,
+                Measure.REQUESTS));
+        metrics.add(new Metric(
+                MultiGauge.builder("moorage.busiest.volume.bytes.per.second")
+                        .description("Bytes of the ten volumes with the most, averaged over the last 30 to 60 s")
+                        .register(registry),
+                "volume",
+                volumes,
+                Measure.BYTES));
+        metrics.add(new Metric(
+                MultiGauge.builder("moorage.busiest.user.requests.per.second")
+                        .description("Requests of the ten users with the most, averaged over the last 30 to 60 s;"
+                                + " (anonymous) stands for requests without credentials")
+                        .register(registry),
+                "user",
+                users,
+                Measure.REQUESTS));
+        metrics.add(new Metric(
+                MultiGauge.builder("moorage.busiest.user.bytes.per.second")
+                        .description("Bytes of the ten users with the most, averaged over the last 30 to 60 s")
+                        .register(registry),
+                "user",
+                users,
+                Measure.BYTES));
     }
 
     void countUser(Principal sender, long requests, long bytes) {

@@ -61,12 +61,20 @@ public final class RateLimiter {
         this.clock = clock;
         this.sleeper = sleeper;
         this.busiest = new Busiest(clock::currentTimeNanos, metrics);
-        this.pacedSeconds = metrics.counter("moorage.rate.limit.wait.seconds");
+        this.pacedSeconds = Counter.builder("moorage.rate.limit.wait.seconds")
+                .description("Time for which transfers waited for a byte limit")
+                .register(metrics);
         for (Owner owner : Owner.values()) {
             Map<Unit, Counter> byUnit = new EnumMap<>(Unit.class);
             for (Unit unit : Unit.values()) {
                 byUnit.put(
-                        unit, metrics.counter("moorage.rate.limit.refusals", "of", word(owner), "limit", word(unit)));
+                        unit,
+                        Counter.builder("moorage.rate.limit.refusals")
+                                .description(
+                                        "Requests that a rate limit refused, by the labels of (user, volume) and limit"
+                                                + " (requests, bytes)")
+                                .tags("of", word(owner), "limit", word(unit))
+                                .register(metrics));
             }
             refusals.put(owner, byUnit);
         }

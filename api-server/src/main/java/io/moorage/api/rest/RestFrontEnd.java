@@ -3,7 +3,9 @@ package io.moorage.api.rest;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
 import io.moorage.api.errors.HttpError;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.BrowserGuard;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /** The JSON APIs (REST, keys, feeds): errors are problem documents (RFC 9457), and clients may choose request ids. */
@@ -197,8 +200,16 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
     }
 
     @Override
-    public String metricName() {
-        return "moorage.http.requests";
+    public Timer.Builder requestTimer() {
+        return Timer.builder("moorage.http.requests")
+                .description("Durations of REST requests, by method, route and status");
+    }
+
+    @Override
+    public Gauge.Builder<?> freeRequestsGauge(Supplier<Number> free) {
+        return Gauge.builder("moorage.http.requests.free", free)
+                .description("REST requests that may still start before the reserve is used, and the busiest"
+                        + " user gets 503");
     }
 
     @Override

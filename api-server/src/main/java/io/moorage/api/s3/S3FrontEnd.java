@@ -3,8 +3,10 @@ package io.moorage.api.s3;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
 import io.moorage.api.cluster.HealthApi;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.errors.HttpError;
@@ -40,6 +42,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 
 /**
  * Takes S3 requests from the {@link RequestPipeline} to their handlers:
@@ -197,8 +200,15 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
     }
 
     @Override
-    public String metricName() {
-        return "moorage.s3.requests";
+    public Timer.Builder requestTimer() {
+        return Timer.builder("moorage.s3.requests").description("Durations of S3 requests, by operation and status");
+    }
+
+    @Override
+    public Gauge.Builder<?> freeRequestsGauge(Supplier<Number> free) {
+        return Gauge.builder("moorage.s3.requests.free", free)
+                .description("S3 requests that may still start before the reserve is used, and the busiest"
+                        + " user gets 503");
     }
 
     @Override

@@ -289,13 +289,28 @@ public final class ExtentCache implements MeterBinder, AutoCloseable {
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        counter(registry, "misses", Tags.empty(), misses.pieces()::sum);
-        counter(registry, "miss.bytes", Tags.empty(), misses.bytes()::sum);
+        counter(
+                registry,
+                "moorage.cache.misses",
+                "Pieces that were requested from storage nodes or cold stores",
+                Tags.empty(),
+                misses.pieces()::sum);
+        counter(
+                registry,
+                "moorage.cache.miss.bytes",
+                "Bytes of the pieces that the cache lacked",
+                Tags.empty(),
+                misses.bytes()::sum);
         bindTier(registry, "memory", memoryHits, memory::usedBytes, memory.capacityBytes(), memory::evictions);
         if (disk != null) {
             bindTier(registry, "disk", diskHits, disk::usedBytes, disk.capacityBytes(), disk::evictions);
         }
-        counter(registry, "disk.errors", Tags.empty(), () -> disk == null ? 0 : disk.errors());
+        counter(
+                registry,
+                "moorage.cache.disk.errors",
+                "Files of the disk tier that were damaged or missing, or could not be written or deleted",
+                Tags.empty(),
+                () -> disk == null ? 0 : disk.errors());
     }
 
     private void bindTier(
@@ -306,16 +321,33 @@ public final class ExtentCache implements MeterBinder, AutoCloseable {
             long capacity,
             LongSupplier evictions) {
         Tags tags = Tags.of("tier", tier);
-        counter(registry, "hits", tags, hits.pieces()::sum);
-        counter(registry, "hit.bytes", tags, hits.bytes()::sum);
-        counter(registry, "evictions", tags, evictions);
-        Gauge.builder("moorage.cache.used.bytes", used).tags(tags).register(registry);
-        Gauge.builder("moorage.cache.capacity.bytes", () -> capacity).tags(tags).register(registry);
+        counter(
+                registry,
+                "moorage.cache.hits",
+                "Pieces of up to 128 KiB that the cache served, by tier",
+                tags,
+                hits.pieces()::sum);
+        counter(registry, "moorage.cache.hit.bytes", "Bytes that the cache served, by tier", tags, hits.bytes()::sum);
+        counter(
+                registry,
+                "moorage.cache.evictions",
+                "Pieces that left a tier for lack of room or by the TTL",
+                tags,
+                evictions);
+        Gauge.builder("moorage.cache.used.bytes", used)
+                .description("Bytes in each tier; in memory, without the eighth that holds the newest pieces")
+                .tags(tags)
+                .register(registry);
+        Gauge.builder("moorage.cache.capacity.bytes", () -> capacity)
+                .description("Room of each tier; in memory, without the eighth that holds the newest pieces")
+                .tags(tags)
+                .register(registry);
     }
 
-    private void counter(MeterRegistry registry, String name, Tags tags, LongSupplier count) {
+    private void counter(MeterRegistry registry, String name, String description, Tags tags, LongSupplier count) {
         // The registry refers weakly to the counter's object, so that must be one that lives on.
-        FunctionCounter.builder("moorage.cache." + name, this, cache -> (double) count.getAsLong())
+        FunctionCounter.builder(name, this, cache -> (double) count.getAsLong())
+                .description(description)
                 .tags(tags)
                 .register(registry);
     }

@@ -31,7 +31,8 @@ public final class CallCounts implements MeterBinder {
         counts.forEach((kind, count) -> {
             if (kind != CallCase.CALL_NOT_SET) {
                 FunctionCounter.builder("moorage.client.calls", count, LongAdder::sum)
-                        .description("commands and reads that were sent to storage nodes")
+                        .description("Commands and reads that were sent to storage nodes, by kind. Each retry counts;"
+                                + " transfers of extents do not")
                         .tag("kind", kind.name().toLowerCase(Locale.ROOT))
                         .register(registry);
             }

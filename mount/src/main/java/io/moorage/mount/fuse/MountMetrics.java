@@ -21,7 +21,7 @@ import java.util.function.DoubleSupplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.NullMarked;
 
-/** The metrics of one mount, in the registry of its daemon. docs/reference/metrics.md lists them. Thread-safe. */
+/** The metrics of one mount, in the registry of its daemon. Thread-safe. */
 @NullMarked
 final class MountMetrics {
     private static final Duration[] BUCKETS = LongStream.of(1, 5, 25, 100, 500, 2000, 10_000)
@@ -43,27 +43,45 @@ final class MountMetrics {
                 "path",
                 mount.settings().path().toString());
         meters().forEach(registry::remove);
-        slowCalls = registry.counter("moorage.mount.slow.calls", tags);
-        gauge("oldest.call.seconds", oldestCallSeconds);
-        gauge("unsent.bytes", files::unsentBytes);
-        gauge("unsent.age.seconds", () -> files.unsentAge().toMillis() / 1000.0);
-        gauge("lease.remaining.seconds", mount.lease()::remainingSeconds);
+        slowCalls = Counter.builder("moorage.mount.slow.calls")
+                .description("Calls that were logged as slow")
+                .tags(tags)
+                .register(registry);
+        gauge(
+                "moorage.mount.oldest.call.seconds",
+                "Age of the oldest unanswered call, except waits for locks",
+                oldestCallSeconds);
+        gauge("moorage.mount.unsent.bytes", "Written bytes that the cluster does not have yet", files::unsentBytes);
+        gauge(
+                "moorage.mount.unsent.age.seconds",
+                "Age of the oldest written byte that the cluster does not have yet",
+                () -> files.unsentAge().toMillis() / 1000.0);
+        gauge(
+                "moorage.mount.lease.remaining.seconds",
+                "Time until the lease ends: 90 after a renewal, NaN without a lease",
+                mount.lease()::remainingSeconds);
         FunctionCounter.builder("moorage.mount.lost.bytes", files, MountedTree::lostBytes)
+                .description("Written bytes that were dropped, with an error for the program")
                 .tags(tags)
                 .register(registry);
         FunctionCounter.builder("moorage.mount.lease.losses", mount.lease(), MountLease::losses)
+                .description("Leases that were lost")
                 .tags(tags)
                 .register(registry);
     }
 
-    private void gauge(String name, DoubleSupplier value) {
-        Gauge.builder("moorage.mount." + name, value::getAsDouble).tags(tags).register(registry);
+    private void gauge(String name, String description, DoubleSupplier value) {
+        Gauge.builder(name, value::getAsDouble)
+                .description(description)
+                .tags(tags)
+                .register(registry);
     }
 
     void answered(String operation, long nanos, int errno) {
         timers.computeIfAbsent(
                         operation,
                         name -> Timer.builder("moorage.mount.operation")
+                                .description("Histogram of the calls of a mount, by operation")
                                 .tags(tags.and("operation", name))
                                 .serviceLevelObjectives(BUCKETS)
                                 .distributionStatisticBufferLength(1)
@@ -72,8 +90,10 @@ final class MountMetrics {
         if (errno != 0) {
             errors.computeIfAbsent(
                             List.of(operation, Errno.nameOf(errno)),
-                            labels -> registry.counter(
-                                    "moorage.mount.errors", tags.and("operation", operation, "errno", labels.get(1))))
+                            labels -> Counter.builder("moorage.mount.errors")
+                                    .description("Calls that failed, by operation and errno")
+                                    .tags(tags.and("operation", operation, "errno", labels.get(1)))
+                                    .register(registry))
                     .increment();
         }
     }

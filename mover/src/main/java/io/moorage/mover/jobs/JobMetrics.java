@@ -40,7 +40,7 @@ final class JobMetrics {
                                 () -> ofKind.get()
                                         .filter(job -> job.getState() == state)
                                         .count())
-                        .description("Jobs in a state")
+                        .description("Number of jobs, by kind and state")
                         .tags(KIND, kind.label(), "state", JobText.state(state))
                         .register(registry);
             }
@@ -49,7 +49,7 @@ final class JobMetrics {
                             () -> ofKind.get()
                                     .mapToLong(JobStatus::getLeftBytes)
                                     .sum())
-                    .description("Bytes that jobs have still to do, as far as they know")
+                    .description("Bytes that jobs have still to do, as far as they know, by kind")
                     .tag(KIND, kind.label())
                     .register(registry);
             Gauge.builder(
@@ -59,7 +59,7 @@ final class JobMetrics {
                                     .mapToLong(job -> (clock.millis() - job.getFailingSinceMs()) / 1000)
                                     .max()
                                     .orElse(0))
-                    .description("Longest time for which a job has failed without getting further")
+                    .description("Longest time for which a job of a kind has failed without advancing; 0 if none fails")
                     .tag(KIND, kind.label())
                     .register(registry);
             bytes(kind);
@@ -78,14 +78,14 @@ final class JobMetrics {
 
     private Counter bytes(JobKind kind) {
         return Counter.builder("moorage.job.bytes")
-                .description("Bytes that jobs have taken from the budget")
+                .description("Bytes that jobs have taken from the budget, by kind")
                 .tag(KIND, kind.label())
                 .register(registry);
     }
 
     private Timer steps(JobKind kind, boolean hasSucceeded) {
         return Timer.builder("moorage.job.steps")
-                .description("Steps of jobs")
+                .description("Durations of the steps of jobs, by kind and outcome (success or failure)")
                 .tags(KIND, kind.label(), "outcome", hasSucceeded ? "success" : "failure")
                 .register(registry);
     }

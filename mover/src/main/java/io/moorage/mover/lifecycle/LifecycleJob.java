@@ -67,7 +67,9 @@ public final class LifecycleJob implements Job {
         this.cluster = cluster;
         this.volume = volume;
         this.pageSize = pageSize;
-        this.removed = registry.counter("moorage.s3.lifecycle.removed");
+        this.removed = Counter.builder("moorage.s3.lifecycle.removed")
+                .description("Objects that lifecycle rules removed")
+                .register(registry);
         this.idleSince = cluster.clock().instant();
     }
 

@@ -32,7 +32,8 @@ final class BackupMetrics {
     BackupMetrics(MeterRegistry registry, InstantSource clock) {
         this.clock = clock;
         lastSuccess = MultiGauge.builder("moorage.backup.last.success.seconds")
-                .description("Unix time at which the latest backups were due of which all are complete")
+                .description("Unix time at which the latest backups of a ScheduledBackup were due of which all"
+                        + " are complete")
                 .register(registry);
         overdue = MultiGauge.builder("moorage.backup.overdue.seconds")
                 .description("For how long backups have been due that are not complete; 0 if there are none")

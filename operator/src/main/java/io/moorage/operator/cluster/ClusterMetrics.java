@@ -38,12 +38,20 @@ final class ClusterMetrics {
                 "moorage.cluster.last.round.seconds",
                 "Unix time at which the operator last went through all its tasks for the cluster");
         condition = gauge(
-                registry, "moorage.cluster.condition", "Condition of the StorageCluster: 1 if it is True, 0 if not");
+                registry,
+                "moorage.cluster.condition",
+                "Condition of the StorageCluster: 1 if it is True, 0 if not; with its reason");
         promised = gauge(registry, "moorage.cluster.promised.bytes", "Sum of size times replicas of all Volumes");
         leader = gauge(registry, "moorage.group.has.leader", "1 if the Raft group has a leader, 0 if not");
-        replica = gauge(registry, "moorage.replica.state", "1 for the state that the replica is in");
+        replica = gauge(
+                registry,
+                "moorage.replica.state",
+                "1 for the state that the replica is in: Ready, CatchingUp, Joining, Locked, Rewriting,"
+                        + " Failed or Unreachable");
         lag = gauge(
-                registry, "moorage.replica.lag.entries", "Committed log entries that the replica has not applied yet");
+                registry,
+                "moorage.replica.lag.entries",
+                "Committed log entries that the replica has not applied yet; 0 below 1,000");
     }
 
     private static MultiGauge gauge(MeterRegistry registry, String name, String description) {

@@ -26,25 +26,26 @@ final class ReplicationMetrics implements AutoCloseable {
         this.tags = Tags.of("namespace", volume.getNamespace().orElse(""), "volume", volume.getName());
         this.gauges = List.of(
                 gauge(
-                        "lag.seconds",
-                        "Upper bound for the age of the oldest write that the other site lacks",
+                        "moorage.replication.lag.seconds",
+                        "Upper bound for the age of the oldest write that the other site lacks; NaN on a standby",
                         () -> field(ReplicationStatus::lagSeconds)),
                 gauge(
-                        "lag.bytes",
-                        "Size of the entries that the other site lacks",
+                        "moorage.replication.lag.bytes",
+                        "Size of the entries that the other site lacks; NaN on a standby",
                         () -> field(ReplicationStatus::lagBytes)),
                 gauge(
-                        "checkpoint.seconds",
+                        "moorage.replication.checkpoint.seconds",
                         "Unix time of the latest state that both sites have",
                         () -> field(ReplicationStatus::checkpointTime)
                                 .map(time -> Instant.parse(time).getEpochSecond())),
                 gauge(
-                        "writable.until.seconds",
-                        "Unix time from which the primary refuses writes, unless a later checkpoint arrives",
+                        "moorage.replication.writable.until.seconds",
+                        "Unix time from which the primary refuses writes, unless a later checkpoint arrives;"
+                                + " NaN unless replicateTo.maxLag is in force",
                         () -> field(ReplicationStatus::writableUntil)
                                 .map(time -> Instant.parse(time).getEpochSecond())),
                 gauge(
-                        "healthy",
+                        "moorage.replication.healthy",
                         "1 if the condition Replicating is True, 0 if not",
                         () -> Optional.of(
                                 StatusConditions.isTrue(status.conditions(), ReplicationReport.CONDITION) ? 1L : 0L)));
@@ -59,9 +60,7 @@ final class ReplicationMetrics implements AutoCloseable {
     }
 
     private Gauge gauge(String name, String description, Supplier<Optional<Long>> value) {
-        return Gauge.builder(
-                        "moorage.replication." + name,
-                        () -> value.get().map(Long::doubleValue).orElse(Double.NaN))
+        return Gauge.builder(name, () -> value.get().map(Long::doubleValue).orElse(Double.NaN))
                 .description(description)
                 .tags(tags)
                 .register(registry);

@@ -103,7 +103,7 @@ public final class ColdStoreStatuses {
                     .tags(tags)
                     .register(registry));
             state.gauges.add(Gauge.builder("moorage.cold.store.healthy", () -> status.problem() == null ? 1 : 0)
-                    .description("0 if the status names a problem of a cold store, else 1")
+                    .description("0 if status.coldStores names a problem of a cold store, else 1")
                     .tags(tags)
                     .register(registry));
         }
