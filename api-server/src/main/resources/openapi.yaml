@@ -32,36 +32,51 @@ paths:
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
       summary: 'Show a volume with its usage and replicas; with wait, once it is neither being created nor deleted'
+      description: 'With `wait`, the answer comes when the volume is usable or gone (404).'
       parameters: [{$ref: '#/components/parameters/wait'}]
       responses: {'200': {description: The volume, content: {application/json: {schema: {$ref: '#/components/schemas/Volume'}}}}, default: {$ref: '#/components/responses/Problem'}}
     patch:
       summary: 'Change quota, consistency, labels, change feed or history window'
+      description: >-
+        Needs an Admin grant to change the history window.
+        Concurrent changes are merged: the API server applies yours to the newest resource, and answers 409 `conflict` after six
+        failed attempts.
       parameters: [{$ref: '#/components/parameters/wait'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/VolumeChange'}}}}
       responses: {'200': {description: The volume, content: {application/json: {schema: {$ref: '#/components/schemas/Volume'}}}}, '202': {$ref: '#/components/responses/Accepted'}, default: {$ref: '#/components/responses/Problem'}}
     put:
       summary: 'Like PATCH, but fields that the body lacks get the values of a new volume'
+      description: 'These are no quota, no rate limits, the consistency quorum, and no labels. The history window and the keys stay.'
       parameters: [{$ref: '#/components/parameters/wait'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/VolumeChange'}}}}
       responses: {'200': {description: The volume, content: {application/json: {schema: {$ref: '#/components/schemas/Volume'}}}}, '202': {$ref: '#/components/responses/Accepted'}, default: {$ref: '#/components/responses/Problem'}}
     delete:
       summary: Delete a volume and its data at once; force is needed if it has entries
+      description: >-
+        Without `force=true`, a volume with entries is refused with 409 `not-empty`. With it, the data is deleted at once, also
+        that of a volume whose Volume resource was deleted before. Afterwards the name is free.
       parameters: [{name: force, in: query, schema: {type: boolean}}, {$ref: '#/components/parameters/wait'}]
       responses: {'204': {description: Deleted}, '202': {$ref: '#/components/responses/Accepted'}, default: {$ref: '#/components/responses/Problem'}}
   '/storage/volumes/{volume}/resource':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
       summary: Show the spec of the Volume resource
+      description: 'Needs the role Admin.'
       responses: {'200': {description: 'namespace, generation and spec', content: {application/json: {schema: {$ref: '#/components/schemas/VolumeResource'}}}}, default: {$ref: '#/components/responses/Problem'}}
     put:
       summary: 'Replace the spec, unless it has changed since this generation'
+      description: 'Answers 409 if the resource has another generation. Needs the role Admin.'
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/VolumeResourceReplacement'}}}}
       responses: {'200': {description: 'namespace, generation and spec', content: {application/json: {schema: {$ref: '#/components/schemas/VolumeResource'}}}}, default: {$ref: '#/components/responses/Problem'}}
-    delete: {summary: Delete the Volume resource; its deletionPolicy decides about the data, responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}}
+    delete:
+      summary: Delete the Volume resource; its deletionPolicy decides about the data
+      description: 'Does what `kubectl delete` does. Needs an Admin grant.'
+      responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}
   '/storage/volumes/{volume}/protection':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
       summary: Show the backups and the second site of a volume
+      description: 'Needs the role Viewer or an Admin grant.'
       responses:
         '200': {description: 'lastGoodBackup, backups, schedules, backupsProblem, secondSite and keptAfterDeletion', content: {application/json: {schema: {$ref: '#/components/schemas/Protection'}}}}
         default: {$ref: '#/components/responses/Problem'}
@@ -77,6 +92,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
       summary: List versions of files that have no retention of Object Lock; each page covers 1,000 versions
+      description: 'A page may be empty. While it is `truncated`, continue with `startAfter`.'
       parameters: [{name: startAfter, in: query, description: The next of the previous page, schema: {type: string}}]
       responses:
         '200': {description: The versions, content: {application/json: {schema: {$ref: '#/components/schemas/UnlockedVersions'}}}}
@@ -96,6 +112,7 @@ paths:
   /storage/snapshot:
     post:
       summary: 'Create a snapshot of the same name in every volume, one after the other'
+      description: 'Needs the role Operator.'
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/NewSnapshot'}}}}
       responses:
         '201': {description: 'name, and the snapshots in items', content: {application/json: {schema: {$ref: '#/components/schemas/SnapshotOfAll'}}}}
@@ -105,23 +122,34 @@ paths:
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
       summary: 'List the snapshots of a volume, oldest first'
+      description: >-
+        A Snapshot resource whose name is taken in its volume appears as `NAME_VERSION`. Needs any grant for the volume, or the
+        role Viewer.
       responses:
         '200': {description: Snapshots, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Snapshot'}}}}}}}
         default: {$ref: '#/components/responses/Problem'}
     post:
       summary: Create a snapshot
+      description: 'A volume has at most 1000, besides Snapshot resources. Needs an Admin grant, or the role Operator.'
       requestBody: {content: {application/json: {schema: {$ref: '#/components/schemas/NewSnapshot'}}}}
       responses: {'201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Snapshot'}}}}, default: {$ref: '#/components/responses/Problem'}}
   '/storage/volumes/{volume}/snapshots/{name}':
     parameters: [{$ref: '#/components/parameters/volume'}, {name: name, in: path, required: true, schema: {type: string}}]
     get:
       summary: 'Show a snapshot, and measure the space that deleting it would free'
+      description: 'Needs any grant for the volume, or the role Viewer.'
       responses: {'200': {description: The snapshot, content: {application/json: {schema: {$ref: '#/components/schemas/Snapshot'}}}}, default: {$ref: '#/components/responses/Problem'}}
-    delete: {summary: Delete a snapshot that belongs to no Snapshot resource, responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}}
+    delete:
+      summary: Delete a snapshot that belongs to no Snapshot resource
+      description: 'Answers 409 if it belongs to one. Needs an Admin grant.'
+      responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}
   '/storage/volumes/{volume}/difference':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
       summary: 'List the keys that differ between two states, in byte order'
+      description: >-
+        The present and relative times move between pages; use snapshots or absolute times for an exact result. Needs a grant for
+        the path.
       parameters:
         - {name: from, in: query, required: true, description: Name of a snapshot or a time, schema: {type: string}}
         - {name: to, in: query, description: 'Name of a snapshot or a time; default: the present', schema: {type: string}}
@@ -135,6 +163,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
       summary: 'Make a volume, directory or file equal to an earlier state, atomically; the present state becomes a snapshot'
+      description: 'Needs an Admin grant.'
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/Restore'}}}}
       responses:
         '200': {description: 'Numbers of keys (added, changed, removed), and undoSnapshot, which is null if nothing changed', content: {application/json: {schema: {$ref: '#/components/schemas/StateRestoreResult'}}}}
@@ -149,12 +178,16 @@ paths:
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
       summary: 'List the exclusive mounts of a volume, oldest first'
+      description: 'A mount whose lease has expired is not listed. Needs the role Operator or an Admin grant.'
       responses:
         '200': {description: Exclusive mounts, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/ExclusiveMount'}}}}}}}
         default: {$ref: '#/components/responses/Problem'}
   '/storage/volumes/{volume}/mounts/{lease}':
     parameters: [{$ref: '#/components/parameters/volume'}, {name: lease, in: path, required: true, schema: {type: string}}]
-    delete: {summary: End the lease of an exclusive mount; the volume never gets the changes that the mount has not sent, responses: {'204': {description: Ended}, default: {$ref: '#/components/responses/Problem'}}}
+    delete:
+      summary: End the lease of an exclusive mount; the volume never gets the changes that the mount has not sent
+      description: 'Needs an Admin grant.'
+      responses: {'204': {description: Ended}, default: {$ref: '#/components/responses/Problem'}}
   '/mounts/{volume}':
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
@@ -165,6 +198,9 @@ paths:
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
       summary: 'Write many small files and directories, each as a PUT would; not atomic'
+      description: >-
+        Each file is stored whole or not at all, but after a 503 any of the files may be stored. A batch takes no conditions, such
+        as `If-None-Match`.
       parameters: [{$ref: '#/components/parameters/session'}]
       requestBody: {description: At most 2 MiB, required: true, content: {application/json: {schema: {$ref: '#/components/schemas/FileBatch'}}}}
       responses:
@@ -180,6 +216,14 @@ paths:
     parameters: [{$ref: '#/components/parameters/volume'}, {$ref: '#/components/parameters/path'}]
     get:
       summary: 'Read a file, or list a directory (path ends with "/")'
+      description: >-
+        A read supports `Range`, `If-Range` and conditional requests (RFC 9110). The ETag is the version of the entry in quotes,
+        and is a strong validator. `X-Moorage-Cold-Bytes` counts the bytes of the file that are in a cold store.
+
+
+        With `recursive=true&contents=true`, files of up to 64 KiB have the `content` of the listed version. A page then ends
+        early at 1 MiB of contents, or at a limit of requests. Fetch a file without `content` by a GET, which returns it or the
+        reason.
       parameters:
         - {name: Range, in: header, schema: {type: string}}
         - {name: If-Match, in: header, schema: {type: string}}
@@ -206,6 +250,15 @@ paths:
       responses: {'200': {description: Headers}, default: {$ref: '#/components/responses/Problem'}}
     put:
       summary: 'Write a file atomically, or create a directory (path ends with "/")'
+      description: >-
+        `Content-Type` and the headers `X-Moorage-Meta-*` are stored. For a directory that exists, they replace its metadata.
+        `Content-Digest` and `Repr-Digest` (RFC 9530, sha-256 and sha-512) are verified and stored.
+
+
+        In a mountable volume, `X-Moorage-Posix` sets the owner and replaces the extended attributes, as in
+        `{"uid":1000,"gid":1000,"attributes":{"user.by":"YWRh"}}`. Mode and time are then those of the metadata `mode` and
+        `mtime`; by default 0644, 0755 for a directory, and the present. Other volumes answer that header with 409
+        `not-mountable`.
       parameters:
         - {name: If-Match, in: header, schema: {type: string}}
         - {name: If-None-Match, in: header, schema: {type: string}}
@@ -220,6 +273,21 @@ paths:
         default: {$ref: '#/components/responses/Problem'}
     post:
       summary: 'Append to a file, upload one in parts, or move or copy a file or directory'
+      description: >-
+        `append` appends the body; with `X-Append-Offset`, only if the file has that many bytes. Files may grow by many small
+        appends, whose extents are joined in the background.
+
+
+        `move` renames a file to the key `to`, or a tree if both names end with "/". `overwrite=true` replaces a file. `copy`
+        copies likewise, and copies share their bytes.
+
+
+        `begin-upload` takes the content type and the metadata of a PUT, and returns the id `upload`. `upload-part` stores the
+        body as a `part`, and returns its `version`. `abort-upload` deletes the parts.
+
+
+        `move-parts` completes an upload: it moves the parts `{"versions": [...]}` into the file, and answers as a PUT. It takes
+        the conditions, digests and `X-Moorage-Posix` of a PUT; a digest costs a read of all parts.
       parameters:
         - {name: op, in: query, required: true, schema: {enum: [append, move, copy, begin-upload, upload-part, move-parts, abort-upload]}}
         - {name: upload, in: query, description: The id that begin-upload has returned, schema: {type: string}}
@@ -254,6 +322,7 @@ paths:
   /storage/traffic:
     get:
       summary: Show the traffic of all API servers in the last hour
+      description: 'Has rates, latencies and space for each minute.'
       responses:
         '200': {description: 'minutes, the busiest volumes and users, the growth of the stored data with its replicas, and a problem if servers may be missing', content: {application/json: {schema: {$ref: '#/components/schemas/TrafficReport'}}}}
         default: {$ref: '#/components/responses/Problem'}
@@ -263,12 +332,16 @@ paths:
       responses: {'200': {description: Users, content: {application/json: {schema: {type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/User'}}}}}}}}
     post:
       summary: Create a user with an access key; only this response shows the secret
+      description: >-
+        In Kubernetes, API servers create, change and delete users only with `spec.api.manageUsers`, and import no keys: apply
+        StorageUsers instead.
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewUser'}}}}
       responses: {'201': {description: 'The user, with secretAccessKey', content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}, default: {$ref: '#/components/responses/Problem'}}
   '/storage/users/{user}':
     parameters: [{name: user, in: path, required: true, schema: {type: string}}]
     patch:
       summary: Change the fields of a user that the body has
+      description: 'Changes the rate limits that the body names; 0 removes one. The other fields are replaced.'
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/UserChanges'}}}}
       responses: {'200': {description: The user, content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}, default: {$ref: '#/components/responses/Problem'}}
     delete: {summary: Delete a user, responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}}
@@ -282,6 +355,7 @@ paths:
     parameters: [{name: user, in: path, required: true, schema: {type: string}}]
     get:
       summary: 'Tell whether a user may do something, and by which rule'
+      description: 'The user `anonymous` stands for requests without credentials.'
       parameters:
         - {name: action, in: query, required: true, schema: {enum: [read, write, admin]}}
         - {name: volume, in: query, required: true, schema: {type: string}}
@@ -306,7 +380,7 @@ paths:
   /storage/whoami:
     get:
       summary: Show who sends this request
-      responses: {'200': {description: Name, rights and kind of credentials: null, content: {application/json: {schema: {$ref: '#/components/schemas/Caller'}}}}, default: {$ref: '#/components/responses/Problem'}}
+      responses: {'200': {description: 'Name, rights and kind of credentials', content: {application/json: {schema: {$ref: '#/components/schemas/Caller'}}}}, default: {$ref: '#/components/responses/Problem'}}
   '/kv/{volume}':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
@@ -536,7 +610,8 @@ paths:
         default: {$ref: '#/components/responses/Problem'}
     delete:
       summary: Drain and then remove the last storage node
-      responses: {'202': {$ref: '#/components/responses/Scaling'}, '409': {description: Another node is the last one, or groups need this one: null}, default: {$ref: '#/components/responses/Problem'}}
+      description: 'A StatefulSet removes only its last node. Drain the others, and nodes that groups need for their replicas, instead.'
+      responses: {'202': {$ref: '#/components/responses/Scaling'}, '409': {description: 'Another node is the last one, or groups need this one'}, default: {$ref: '#/components/responses/Problem'}}
   '/storage/nodes/{node}/cordon':
     parameters: [{$ref: '#/components/parameters/node'}]
     post:
@@ -549,6 +624,7 @@ paths:
     parameters: [{$ref: '#/components/parameters/node'}]
     post:
       summary: Drain a storage node (move its leaderships and replicas to others)
+      description: 'The `maintenance` of the node turns from `draining` to `drained`.'
       responses: {'202': {description: Draining has started, content: {application/json: {schema: {$ref: '#/components/schemas/Node'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /storage/groups:
     get:
@@ -623,6 +699,7 @@ paths:
     get: {summary: Show the effective configuration, responses: {'200': {description: Values, content: {application/json: {schema: {$ref: '#/components/schemas/ServerSettings'}}}}}}
     patch:
       summary: Change settings that can change at run time
+      description: 'These are `log.level` and `log.access`.'
       responses: {'200': {description: Values, content: {application/json: {schema: {$ref: '#/components/schemas/ServerSettings'}}}}, default: {$ref: '#/components/responses/Problem'}}
     put:
       summary: 'Like PATCH, but settings that the body lacks return to what the server was started with'
@@ -752,7 +829,7 @@ components:
       properties:
         quota: {$ref: '#/components/schemas/Quota'}
         consistency: {enum: [strong, quorum, eventual]}
-        labels: {type: object, additionalProperties: {type: string}}
+        labels: {type: object, description: 'metadata.labels of the Volume resource. Replace the labels without a prefix. Those with one, such as app.kubernetes.io/instance, stay unless they are named', additionalProperties: {type: string}}
         changes: {$ref: '#/components/schemas/ChangeRetention'}
         historyWindowSeconds: {type: integer, minimum: 0, maximum: 31536000, description: How long every earlier state stays readable. PUT without it keeps the window}
         compression: {enum: [none, lz4, zstd], description: 'If omitted, lz4 for a new volume, else unchanged'}
@@ -828,7 +905,12 @@ components:
         users: {type: array, items: {$ref: '#/components/schemas/Traffic'}}
         keys: {type: array, description: Only keys that the caller may list and read, items: {type: object, properties: {volume: {type: string}, key: {type: string}, requestsPerSecond: {type: number}, bytesPerSecond: {type: integer}}}}
     Traffic: {x-record: BusiestNames.Named, type: object, properties: {name: {type: string, description: Of a volume or a user}, requestsPerSecond: {type: number}, bytesPerSecond: {type: integer}}}
-    Quota: {x-record: VolumeChanges.NewQuota, type: object, properties: {bytes: {type: integer, minimum: 0}, entries: {type: integer, minimum: 0}}}
+    Quota:
+      x-record: VolumeChanges.NewQuota
+      type: object
+      properties:
+        bytes: {type: integer, minimum: 0, description: 'spec.size of the Volume resource. At least 1 MiB. It can grow or be removed (0), but not shrink'}
+        entries: {type: integer, minimum: 0, description: spec.maxEntries of the Volume resource}
     Volume:
       x-record: VolumeInfo
       type: object
@@ -853,7 +935,7 @@ components:
             bytes: {$ref: '#/components/schemas/Losses'}
             names: {$ref: '#/components/schemas/Losses'}
         mountable: {type: boolean}
-        tree: {type: object, description: Only if mountable, properties: {ready: {type: boolean}, misfits: {type: integer, description: Keys that did not fit into the tree when it was built}}}
+        tree: {type: object, description: Only if mountable, properties: {ready: {type: boolean, description: Whether mounts are served}, misfits: {type: integer, description: Keys that did not fit into the tree when it was built}}}
         changes: {$ref: '#/components/schemas/ChangeRetention'}
         historyWindowSeconds: {type: integer}
         historySince: {type: [string, 'null'], format: date-time, description: The oldest moment that can be read}
@@ -861,17 +943,19 @@ components:
         encryption: {type: object, description: Absent if the volume is not encrypted, properties: {keySecret: {type: [string, 'null']}, keyGeneration: {type: integer}, ready: {type: boolean}, reason: {type: string}, message: {type: string}}}
         createdAt: {type: [string, 'null'], format: date-time}
         version: {type: string}
-        usage: {type: object, properties: {entries: {type: integer}, bytes: {type: integer}, storedBytes: {type: integer}, coldBytes: {type: integer}, borrowedBytes: {type: integer}, extents: {type: integer}, outdatedExtents: {type: integer}, historyEntries: {type: integer}, keptVersions: {type: integer}}}
+        usage: {type: object, properties: {entries: {type: integer}, bytes: {type: integer}, storedBytes: {type: integer}, coldBytes: {type: integer, description: In cold stores; not part of storedBytes}, borrowedBytes: {type: integer, description: Stored by the source of a clone; not part of storedBytes or of the exclusiveBytes of a snapshot}, extents: {type: integer}, outdatedExtents: {type: integer}, historyEntries: {type: integer}, keptVersions: {type: integer}}}
         status:
           type: object
-          properties: {phase: {enum: [Ready, Degraded, Unavailable, Pending, Deleting, Deleted]}, reason: {type: string}, replicas: {type: array, items: {type: object, properties: {node: {type: string}, nodeId: {type: string}, role: {type: string}, lag: {type: integer}, missingExtents: {type: integer}, state: {type: string}}}}}
+          properties: {phase: {enum: [Ready, Degraded, Unavailable, Pending, Deleting, Deleted], description: 'Degraded: works with fewer copies or less space than specified. Deleting: a finalizer of another tool delays it'}, reason: {type: string}, replicas: {type: array, items: {type: object, properties: {node: {type: string}, nodeId: {type: string}, role: {type: string}, lag: {type: integer}, missingExtents: {type: integer}, state: {type: string}}}}}
         publicAccess: {type: string, description: 'Only in answers to GET: what opens the volume to everybody; empty if nothing does'}
     KeyChoice:
       x-record: VolumeChanges.KeyChoice
       type: object
-      description: The keys of an encrypted volume. Omitted fields stay as they are
+      description: >-
+        The keys of an encrypted volume. Omitted fields stay as they are. A PATCH with them encrypts an existing volume. The status
+        is 202 until all data has the key, and encryption.ready of the volume turns true
       additionalProperties: false
-      properties: {keySecret: {type: string, description: Secret whose entry masterKey is the wrapping key}, keyGeneration: {type: integer, minimum: 1, description: A higher number replaces the data key}}
+      properties: {keySecret: {type: string, description: Secret whose entry masterKey is the wrapping key. Another Secret replaces that key. Needs the cluster role Admin}, keyGeneration: {type: integer, minimum: 1, description: A higher number replaces the data key}}
     Entry:
       x-record: FileInfo
       type: object
@@ -907,8 +991,8 @@ components:
       additionalProperties: false
       required: [key]
       properties:
-        key: {type: string, description: Ends with "/" for a directory}
-        content: {type: string, description: 'At most 64 KiB, in base64'}
+        key: {type: string, description: Unique in the batch. Ends with "/" for a directory}
+        content: {type: string, description: 'At most 64 KiB, in base64; default: empty'}
         contentType: {type: string}
         sha256: {type: string, description: 'Of the content, in base64; verified and stored'}
         metadata: {type: object, additionalProperties: {type: string}}
@@ -1155,7 +1239,7 @@ components:
         size: {type: integer}
         lease: {type: string}
     LogItem: {x-record: LogItem, type: object, properties: {index: {type: integer}, term: {type: integer}, time: {type: string, format: date-time}, command: {$ref: '#/components/schemas/LogCommand'}}}
-    Losses: {x-record: VolumeInfo.Losses, type: object, properties: {disks: {type: integer}, machines: {type: integer}, zones: {type: integer}}}
+    Losses: {x-record: VolumeInfo.Losses, type: object, description: The losses that a volume survives, properties: {disks: {type: integer}, machines: {type: integer}, zones: {type: integer}}}
     BackupRun:
       x-record: Protection.BackupRun
       type: object
@@ -1226,7 +1310,7 @@ components:
         coldExtents: {type: integer, description: Extents in cold stores. Missing objects are among the faults}
         unreadableKeys: {type: array, items: {type: string}, description: The first 100 files with bytes that no replica can provide}
         misfits: {type: integer}
-        misfitKeys: {type: array, items: {type: string}}
+        misfitKeys: {type: array, description: Keys that do not fit into the tree of a mountable volume, items: {type: string}}
         faults: {type: array, items: {type: string}, description: 'Wrong reference counts and usage counters, unreadable earlier versions, and what could not be checked; at most 100 of each'}
     SnapshotOfAll:
       x-record: SnapshotInfo.OfAll

@@ -69,7 +69,8 @@ public final class Session {
             paramLabel = "DURATION",
             defaultValue = "60s",
             scope = ScopeType.INHERIT,
-            description = "how long to retry while the cluster is unavailable (default: ${DEFAULT-VALUE})")
+            description = "how long to retry while the cluster is unavailable, or a rate limit refuses all"
+                    + " requests (default: ${DEFAULT-VALUE})")
     private Duration timeout = Duration.ofSeconds(60);
 
     @Option(names = "--debug", scope = ScopeType.INHERIT, description = "print stack traces of errors")

@@ -156,7 +156,8 @@ public record ClusterConfig(
                 heapMiB: %d
 
                 # Address that REST and S3 listen on: %s for this machine only, or %s for all addresses of this
-                # machine, which needs tls.
+                # machine, which needs tls. The certificate is for localhost; for other names, put one of your own in
+                # spec.api.tls of the StorageCluster.
                 host: %s
 
                 # Whether REST and S3 are served by HTTPS.

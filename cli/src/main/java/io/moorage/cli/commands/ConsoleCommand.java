@@ -18,6 +18,7 @@ import picocli.CommandLine.Option;
             "Opens the console in your browser, signed in as you.",
             "",
             "The link works once, within five minutes. It is printed if no browser can be started."
+                    + " $BROWSER names the browser."
         })
 public final class ConsoleCommand extends CliCommand {
     /** A program that opens a URL fails within this time. Some run as long as the browser. */

@@ -24,6 +24,9 @@ import picocli.CommandLine.Parameters;
         description = {
             "Lists the files that were added, changed, removed or renamed since a snapshot or a time.",
             "",
+            "A rename appears as removed and added if the file is empty, or if more than 50,000 removed or"
+                    + " added files lie between its names.",
+            "",
             "Examples:",
             "  moorage diff photos@monday",
             "  moorage diff photos@-2h:2026/ --to=-1h"

@@ -16,7 +16,10 @@ import picocli.CommandLine.Option;
         name = "down",
         description = "Stops the cluster on this machine. Its data stays, unless --delete-data is given.")
 public final class DownCommand extends CliCommand {
-    @Option(names = "--delete-data", description = "also delete the cluster with everything that is stored in it")
+    @Option(
+            names = "--delete-data",
+            description = "also delete the cluster with everything that is stored in it; backup.key stays, as do"
+                    + " logs outside of its directory")
     private boolean deleteData;
 
     @Option(

@@ -29,14 +29,20 @@ import picocli.CommandLine.Option;
         description = {
             "Lists the background work of the cluster: backups, restores, replication, moves of data, audits.",
             "",
-            "Failing jobs come first. Below each job stand its reason, and its last error or what it waits for."
+            "Failing jobs come first. Below each job stand its reason, and its last error or what it waits" + " for.",
+            "",
+            "The lines of --watch have these fields, separated by tabs: time, id, volume, state, progress,"
+                    + " what the job does, and its error or what it waits for. With --json, each line is a job as GET"
+                    + " /storage/jobs describes it. A job that leaves the list gets the state gone. Progress alone is"
+                    + " printed every 30 s."
         })
 public final class JobsCommand extends CliCommand {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
     @Option(
             names = "--watch",
-            description = "run until Ctrl-C: redraw the list on a terminal, otherwise print a line for each change")
+            description = "run until Ctrl-C, also while the mover restarts: redraw the list on a terminal,"
+                    + " otherwise print a line for each change")
     private boolean watch;
 
     @Option(names = "--all", description = "also idle jobs, which only wait for their next regular turn")

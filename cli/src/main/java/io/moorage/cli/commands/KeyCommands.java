@@ -171,7 +171,8 @@ final class KeyCommands {
     @Command(
             name = "erase",
             description = {
-                "Deletes an encrypted volume and its key, so that no copy of a disk can be read any more.",
+                "Deletes an encrypted volume of the local cluster and its key, so that no copy of a disk"
+                        + " can be read any more.",
                 "",
                 "It asks twice, and reads the answers from standard input. Backups and second sites have their own keys, and stay."
             })

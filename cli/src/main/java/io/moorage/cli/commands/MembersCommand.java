@@ -20,7 +20,8 @@ import picocli.CommandLine.ParentCommand;
             "Shows the members of a volume's Raft group: roles, terms, log indexes and lag.",
             "",
             "The subcommands change the members by hand, one at a time. They are for emergencies: the operator normally"
-                    + " does this, and must be paused first, or it undoes the change."
+                    + " does this, and must be paused first, or it undoes the change. Example:",
+            "  moorage members photos add node-3"
         },
         subcommands = {MembersCommand.Add.class, MembersCommand.Remove.class, MembersCommand.Transfer.class})
 public final class MembersCommand extends CliCommand {

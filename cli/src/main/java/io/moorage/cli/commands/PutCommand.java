@@ -51,13 +51,14 @@ public final class PutCommand extends CliCommand {
                 names = "--jobs",
                 paramLabel = "N",
                 defaultValue = "4",
-                description =
-                        "number of files, or batches of small ones, to transfer at a time (default: ${DEFAULT-VALUE})")
+                description = "number of files, or batches of small ones, to transfer at a time: 1 to 64, of which"
+                        + " at most 8 are batches (default: ${DEFAULT-VALUE})")
         int jobs;
 
         @Option(
                 names = "--skip-existing",
-                description = "skip files that the target has with the same size, time and SHA-256")
+                description = "skip files that the target has with the same size, time and SHA-256; resumes an"
+                        + " interrupted transfer")
         boolean skipExisting;
 
         @Option(
@@ -96,8 +97,8 @@ public final class PutCommand extends CliCommand {
 
     @Option(
             names = "--follow-links",
-            description =
-                    "store the files that symbolic links point to; otherwise links are left out, unless the volume is mountable")
+            description = "store the files that symbolic links point to; otherwise a mountable volume stores the"
+                    + " links, and for others they are reported and left out")
     private boolean followLinks;
 
     @Override

@@ -23,7 +23,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "serve",
         description = {
-            "Serves S3, REST and the console from one process in the foreground, with one copy of the data.",
+            "Serves S3, REST and the console from one process in the foreground, with one copy of the data."
+                    + " The other commands find it as they find a cluster of `up`.",
             "",
             "Each option has a variable of the environment; the option wins. MOORAGE_SECRET_KEY has the secret key, and has no option."
                     + " MINIO_ROOT_USER and MINIO_ROOT_PASSWORD work too. Without a key, the first start makes one, and shows it once."

@@ -24,7 +24,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "status",
         description = {
-            "Shows the state of a cluster: its nodes, their disks, and its volumes.",
+            "Shows the state of a cluster: its nodes, their disks, its volumes, and jobs that have"
+                    + " failed for a minute.",
             "",
             "LEADS: Raft groups that the node leads, of those that it replicates. LAG: committed log entries that it"
                     + " has not"

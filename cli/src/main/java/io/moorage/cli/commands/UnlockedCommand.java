@@ -18,7 +18,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Lists the versions of files that have no retention of Object Lock.",
             "",
-            "A default retention locks only the versions that are written after it has taken effect. Ends with status 4 if there are others."
+            "A default retention locks only the versions that are written after it has taken"
+                    + " effect. Ends with status 4 if there are others. With --json, each version is a" + " document."
         })
 @NullMarked
 final class UnlockedCommand extends CliCommand {

@@ -49,10 +49,14 @@ public final class UpCommand extends CliCommand {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "YAML file with settings, which `moorage config` writes; options win over it")
+            description = "YAML file with settings, which `moorage config` writes; options win over it, and"
+                    + " unknown fields are errors")
     private Path file;
 
-    @Option(names = "--nodes", paramLabel = "N", description = "number of storage nodes of a new cluster (default: 3)")
+    @Option(
+            names = "--nodes",
+            paramLabel = "N",
+            description = "number of storage nodes of a new cluster, 1 to 20 (default: 3)")
     private Integer nodes;
 
     @Option(
@@ -64,7 +68,8 @@ public final class UpCommand extends CliCommand {
     @Option(
             names = "--port-base",
             paramLabel = "PORT",
-            description = "first port of a new cluster; all others follow within 100 (default: the standard ports)")
+            description = "first port of a new cluster, 1024 to 65000; all others follow within 100 (default:"
+                    + " the standard ports)")
     private Integer portBase;
 
     @Option(

@@ -405,7 +405,9 @@ public final class VolumeCommands extends CliCommand.Group {
         @Parameters(paramLabel = "NAME", description = "name of the volume")
         private String name;
 
-        @Option(names = "--force", description = "also delete the files in it")
+        @Option(
+                names = "--force",
+                description = "also if there are files in it, or if it was deleted and its data is still stored")
         private boolean force;
 
         private record Result(String name, boolean removed) {}
