@@ -7,6 +7,9 @@ strict: true
 exclude_docs: |
   *.sh
   requirements.txt
+  site_hooks.py
+  __pycache__/
+hooks: [docs/site_hooks.py]
 theme:
   name: material
   font: false

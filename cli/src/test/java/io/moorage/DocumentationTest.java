@@ -26,10 +26,8 @@ import org.commonmark.node.Node;
 import org.commonmark.node.Text;
 import org.commonmark.parser.Parser;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
-/** The Markdown pages name files, headings, classes and tests that exist, and leave out no package or configuration key. */
+/** The Markdown pages stay short, and name files, headings, classes and tests that exist. Each package is described. */
 class DocumentationTest {
     private static final Path ROOT = Path.of("").toAbsolutePath().getParent();
     private static final String MAIN_SOURCES = "/src/main/java/";
@@ -42,10 +40,7 @@ class DocumentationTest {
     /** A class name of at least two words, perhaps with a method. */
     private static final Pattern TYPE = Pattern.compile("((?:[A-Z][a-z0-9]+){2,})(?:\\.(\\w+).*)?");
 
-    private static final Pattern CODE = Pattern.compile("`([^`]+)`");
-
-    /** A key of a configuration, as a string in Java. */
-    private static final Pattern KEY = Pattern.compile("\"([a-z0-9]+\\.[a-z][a-z0-9-]*)\"");
+    private static final long MAX_MARKDOWN_BYTES = 500_000;
 
     private final Map<String, List<Path>> sources = files(".java")
             .collect(Collectors.groupingBy(file -> file.getFileName().toString().replace(".java", "")));
@@ -87,53 +82,25 @@ class DocumentationTest {
 
     @Test
     void classesThatTheArchitectureNamesExist() {
-        assertThat(unknownNames(
-                        Stream.of(ROOT.resolve("docs/architecture.md"), ROOT.resolve("docs/packages.md")), TYPE))
+        assertThat(unknownNames(Stream.of(ROOT.resolve("docs/development/README.md")), TYPE))
                 .isEmpty();
     }
 
     @Test
-    void everyPackageHasAPackageInfoAndARowInTheArchitecture() {
+    void everyPackageHasAPackageInfo() {
         Set<Path> directories = sources.values().stream()
                 .flatMap(List::stream)
                 .map(Path::getParent)
                 .filter(directory -> directory.toString().contains(MAIN_SOURCES))
                 .collect(Collectors.toSet());
         assertThat(directories).allMatch(directory -> Files.exists(directory.resolve("package-info.java")));
-
-        List<String> described = new ArrayList<>();
-        for (String table : read(ROOT.resolve("docs/packages.md")).split("\n\n")) {
-            if (table.startsWith("| package of ")) {
-                List<String> names = firstColumn(table);
-                String parent = names.remove(0);
-                names.forEach(name -> described.add(name.equals(parent) ? name : parent + "." + name));
-            }
-        }
-        assertThat(described)
-                .containsExactlyInAnyOrderElementsOf(directories.stream()
-                        .map(directory ->
-                                directory.toString().split(MAIN_SOURCES)[1].replace('/', '.'))
-                        .toList());
     }
 
-    @ParameterizedTest
-    @CsvSource({"Storage node, NodeConfig", "API server, ApiConfig CacheConfig", "Mover, MoverConfig"})
-    void theReferenceHasExactlyTheConfigurationKeysThatAreRead(String heading, String types) {
-        String section = read(ROOT.resolve("docs/reference/configuration.md")).split("\n## " + heading + "\n\n")[1];
-        assertThat(firstColumn(section.split("\n\n")[0]))
-                .containsExactlyInAnyOrderElementsOf(Stream.of(types.split(" "))
-                        .flatMap(type ->
-                                KEY.matcher(read(sources.get(type).get(0))).results())
-                        .map(key -> key.group(1))
-                        .collect(Collectors.toSet()));
-    }
-
-    /** Returns the code spans in the first column of a table, including its header. */
-    private static List<String> firstColumn(String table) {
-        return table.lines()
-                .flatMap(row -> CODE.matcher(row.split("\\|")[1]).results())
-                .map(code -> code.group(1))
-                .collect(Collectors.toCollection(ArrayList::new));
+    @Test
+    void theManualStaysShortEnoughToFinish() {
+        assertThat(pages().mapToLong(page -> page.toFile().length()).sum())
+                .as("bytes of all Markdown in the repository; cut repetition, or describe the fact in the code")
+                .isLessThanOrEqualTo(MAX_MARKDOWN_BYTES);
     }
 
     private List<String> unknownNames(Stream<Path> pages, Pattern pattern) {

@@ -18,9 +18,13 @@ class GeneratedFilesTest {
         check(Generated.DEFINITIONS, ".yaml", Definitions.generate());
     }
 
+    /** For docs/reference.sh. The committed definitions lack some descriptions, for which Kubernetes has no room. */
     @Test
-    void referencePagesAreUpToDate() throws IOException {
-        check(Generated.REFERENCE, ".md", ReferencePages.generate(Definitions.complete()));
+    void writesTheReference() throws IOException {
+        String reference = ReferencePages.generate(Definitions.complete());
+        assertThat(reference).contains("\n## StorageCluster\n", "| `nodes[].name` |");
+        Files.createDirectories(Generated.REFERENCE.getParent());
+        Files.writeString(Generated.REFERENCE, reference);
     }
 
     private static void check(Path directory, String suffix, Map<String, String> expected) throws IOException {

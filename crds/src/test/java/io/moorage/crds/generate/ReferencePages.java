@@ -9,43 +9,35 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 
-/** Makes the pages of docs/reference/resources from the definitions. */
+/** Makes the reference of resources from the definitions. */
 final class ReferencePages {
     private static final YAMLMapper YAML = new YAMLMapper();
-    private static final String NOTE =
-            "<!-- Generated from the types in crds/src/main/java. Do not edit: " + Generated.REFRESH + " -->\n\n";
 
     private ReferencePages() {}
 
     /**
      * @param definitions YAML by file name
-     * @return Markdown by file name
+     * @return Markdown
      */
-    static Map<String, String> generate(Map<String, String> definitions) {
-        Map<String, String> pages = new TreeMap<>();
-        StringBuilder index = new StringBuilder(NOTE)
-                .append(
-                        "# Custom resources\n\nGroup `moorage.io`, version `v1beta1`. `kubectl get moorage` lists all of them; `kubectl explain`")
-                .append(" describes most fields too.\n\n| kind | short | |\n|---|---|---|\n");
+    static String generate(Map<String, String> definitions) {
+        StringBuilder pages = new StringBuilder();
+        StringBuilder index = new StringBuilder("## All kinds\n\n| kind | short | |\n|---|---|---|\n");
         for (String yaml : definitions.values()) {
             JsonNode spec = parse(yaml).path("spec");
             String kind = spec.at("/names/kind").asText();
-            String file = kind.toLowerCase(Locale.ROOT) + ".md";
-            pages.put(file, page(kind, spec));
+            pages.append(page(kind, spec));
             index.append(row(
-                    "[" + kind + "](" + file + ")",
+                    "[" + kind + "](#" + kind.toLowerCase(Locale.ROOT) + ")",
                     code(spec.at("/names/shortNames/0").asText()),
                     schema(spec).path("description").asText()));
         }
-        pages.put("README.md", index.toString());
-        return pages;
+        return index.append(pages).toString();
     }
 
     private static String page(String kind, JsonNode spec) {
         JsonNode schema = schema(spec);
-        StringBuilder page = new StringBuilder(NOTE).append("# ").append(kind).append("\n\n");
+        StringBuilder page = new StringBuilder("\n## ").append(kind).append("\n\n");
         page.append(schema.path("description").asText()).append("\n\n");
         page.append("`kubectl get ")
                 .append(spec.at("/names/plural").asText())
@@ -57,9 +49,9 @@ final class ReferencePages {
                 .forEach(rule -> names.add("- " + rule.path("message").asText() + "\n"));
         names.forEach(page::append);
         page.append(names.isEmpty() ? "" : "\n");
-        page.append("## spec\n\n| field | type | default | |\n|---|---|---|---|\n");
+        page.append("### spec\n\n| field | type | default | |\n|---|---|---|---|\n");
         fields(page, "", schema.at("/properties/spec"), true);
-        page.append("\n## status\n\n| field | type | |\n|---|---|---|\n");
+        page.append("\n### status\n\n| field | type | |\n|---|---|---|\n");
         fields(page, "", schema.at("/properties/status"), false);
         return page.toString();
     }
