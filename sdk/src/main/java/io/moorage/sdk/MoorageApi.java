@@ -28,6 +28,12 @@ import org.jspecify.annotations.Nullable;
 public final class MoorageApi implements AutoCloseable {
     private final ApiClient http;
 
+    /**
+     * Creates a client from its parts.
+     *
+     * @deprecated Internal to Moorage. Applications use {@link #builder}.
+     */
+    @Deprecated
     public MoorageApi(ApiClient http) {
         this.http = http;
     }

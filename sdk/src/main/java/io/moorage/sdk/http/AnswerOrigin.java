@@ -12,7 +12,10 @@ import org.jspecify.annotations.NullMarked;
  * passed the request on. An echo of the request id proves nothing, because Envoy can echo it in its own answers, or replace it.
  *
  * <p>An error is proved by its body instead: see {@link ApiException#isFromMoorage}.
+ *
+ * @deprecated Internal to Moorage. Applications use {@link ApiException#isFromMoorage}.
  */
+@Deprecated
 @NullMarked
 public enum AnswerOrigin {
     /** The head has no mark of an API server. */

@@ -61,6 +61,12 @@ public final class ApiClient implements AutoCloseable {
     private final @Nullable ApiClient parent;
     private volatile boolean isClosed;
 
+    /**
+     * Creates a client from its parts.
+     *
+     * @deprecated Internal to Moorage. Applications use {@link io.moorage.sdk.MoorageApi#http}.
+     */
+    @Deprecated
     public ApiClient(Endpoint.Source source, ClientSettings settings) {
         this.source = source;
         this.settings = settings;
@@ -124,7 +130,9 @@ public final class ApiClient implements AutoCloseable {
      *
      * @param waitsForUpgrade whether to retry until a server of this release answers
      * @throws ApiException.Unavailable with the code {@link ApiException#FORMER_RELEASE} if the server is of a former one
+     * @deprecated Internal to Moorage.
      */
+    @Deprecated
     public <T> T callNew(ApiRequest request, boolean waitsForUpgrade, Reader<T> reader) {
         if (!waitsForUpgrade && history.origin == AnswerOrigin.FORMER_RELEASE) {
             throw ApiException.formerRelease(url());
@@ -136,7 +144,12 @@ public final class ApiClient implements AutoCloseable {
                 Duration.ZERO);
     }
 
-    /** Sends a request to a server that is not Moorage, such as Kubernetes, and believes whatever answers. */
+    /**
+     * Sends a request to a server that is not Moorage, such as Kubernetes, and believes whatever answers.
+     *
+     * @deprecated Internal to Moorage.
+     */
+    @Deprecated
     public <T> T sendToOther(ApiRequest request, Class<T> type) {
         return call(request, response -> parse(response, type), ApiCall.Server.OTHER, Duration.ZERO);
     }
@@ -194,7 +207,9 @@ public final class ApiClient implements AutoCloseable {
      *
      * @param lookup a GET of the thing
      * @param goneCode the code of the error with which that says that the thing does not exist
+     * @deprecated Internal to Moorage.
      */
+    @Deprecated
     public <T> Optional<T> deleteOnce(ApiRequest request, Class<T> type, ApiRequest lookup, String goneCode) {
         try {
             return delete(request.notIdempotent(), type);
@@ -213,7 +228,12 @@ public final class ApiClient implements AutoCloseable {
         }
     }
 
-    /** Runs a clean-up, also if this client is closed. It then has connections of its own. */
+    /**
+     * Runs a clean-up, also if this client is closed. It then has connections of its own.
+     *
+     * @deprecated Internal to Moorage.
+     */
+    @Deprecated
     public void cleanUp(Duration retryTime, Consumer<ApiClient> work) {
         try (ApiClient own =
                 isClosed() ? new ApiClient(source, settings.withRetryTime(retryTime)) : retryingFor(retryTime)) {
@@ -256,7 +276,12 @@ public final class ApiClient implements AutoCloseable {
         return resume(request, reader, Duration.ZERO);
     }
 
-    /** Like {@link #call}, for the rest of a transfer that has used a part of the retry time. */
+    /**
+     * Like {@link #call}, for the rest of a transfer that has used a part of the retry time.
+     *
+     * @deprecated Internal to Moorage.
+     */
+    @Deprecated
     public <T> T resume(ApiRequest request, Reader<T> reader, Duration spent) {
         return call(request, reader, ApiCall.Server.ANY_RELEASE, spent);
     }

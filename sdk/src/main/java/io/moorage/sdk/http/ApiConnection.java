@@ -33,7 +33,12 @@ import org.apache.hc.core5.util.Timeout;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** One HTTP/1.1 connection to an API server. One thread at a time uses it, and blocks; its {@link ConnectionPool} closes it if it is stuck. */
+/**
+ * One HTTP/1.1 connection to an API server. One thread at a time uses it, and blocks; its {@link ConnectionPool} closes it if it is stuck.
+ *
+ * @deprecated Internal to Moorage. Applications use {@link ApiClient}.
+ */
+@Deprecated
 @NullMarked
 public final class ApiConnection {
     private static final long CONNECT_TIMEOUT_MS = 5000;
@@ -56,7 +61,12 @@ public final class ApiConnection {
     /** The most that the JDK passes to one system call on a socket. */
     private static final int TRANSFER_BYTES = 128 * 1024;
 
-    /** The bytes of a request. */
+    /**
+     * The bytes of a request.
+     *
+     * @deprecated Internal to Moorage.
+     */
+    @Deprecated
     @FunctionalInterface
     public interface Content {
         /** Adds the next bytes to an empty buffer that has an array; none at the end. It may block, which does not count as silence. */

@@ -113,23 +113,43 @@ public class ApiException extends RuntimeException {
         }
     }
 
-    /** Describes a request that this client refuses to send. */
+    /**
+     * Describes a request that this client refuses to send.
+     *
+     * @deprecated Internal to Moorage.
+     */
+    @Deprecated
     public static ApiException invalid(String message) {
         return new Invalid(local("invalid-argument", message), null);
     }
 
-    /** Describes a call that got no answer. */
+    /**
+     * Describes a call that got no answer.
+     *
+     * @deprecated Internal to Moorage.
+     */
+    @Deprecated
     public static ApiException unavailable(String message, @Nullable Throwable cause) {
         return new Unavailable(local("unavailable", message), cause);
     }
 
-    /** Describes an answer that has another version than the request has demanded. */
+    /**
+     * Describes an answer that has another version than the request has demanded.
+     *
+     * @deprecated Internal to Moorage.
+     */
+    @Deprecated
     public static ApiException conditionFailed(String message, long currentVersion) {
         return new ConditionFailed(
                 new ProblemDocument("precondition-failed", "", 412, message, "", "", currentVersion, null, null), null);
     }
 
-    /** Describes a failure of this client that has no subclass. */
+    /**
+     * Describes a failure of this client that has no subclass.
+     *
+     * @deprecated Internal to Moorage.
+     */
+    @Deprecated
     public static ApiException failed(String message, @Nullable Throwable cause) {
         return new ApiException(local("failed", message), cause);
     }
@@ -225,12 +245,22 @@ public class ApiException extends RuntimeException {
         };
     }
 
-    /** Returns the same failure with another message. */
+    /**
+     * Returns the same failure with another message.
+     *
+     * @deprecated Internal to Moorage.
+     */
+    @Deprecated
     public final ApiException withMessage(String message) {
         return with(message, mayHaveTakenEffect());
     }
 
-    /** Returns the same failure of a step that cannot have changed what the caller has asked for. */
+    /**
+     * Returns the same failure of a step that cannot have changed what the caller has asked for.
+     *
+     * @deprecated Internal to Moorage.
+     */
+    @Deprecated
     public final ApiException withoutEffect() {
         return with(getMessage(), false);
     }

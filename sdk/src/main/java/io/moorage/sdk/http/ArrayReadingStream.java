@@ -4,7 +4,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.NullMarked;
 
-/** A stream whose subclass implements only the reading into an array. Not part of the client's API. */
+/**
+ * A stream whose subclass implements only the reading into an array.
+ *
+ * @deprecated Internal to Moorage. Applications use {@link InputStream}.
+ */
+@Deprecated
 @NullMarked
 public abstract class ArrayReadingStream extends InputStream {
     @Override

@@ -21,7 +21,12 @@ import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Lends connections, and keeps idle ones for 15 s. It has no thread: its owner calls {@link #tick}. Thread-safe. */
+/**
+ * Lends connections, and keeps idle ones for 15 s. It has no thread: its owner calls {@link #tick}. Thread-safe.
+ *
+ * @deprecated Internal to Moorage. Applications use {@link ApiClient}.
+ */
+@Deprecated
 @NullMarked
 public final class ConnectionPool {
     private static final long MAX_IDLE_MS = 15_000;
@@ -29,7 +34,12 @@ public final class ConnectionPool {
     /** After this time an idle connection is tested before it is lent. */
     private static final long FRESH_MS = 1000;
 
-    /** Sets up TLS. */
+    /**
+     * Sets up TLS.
+     *
+     * @deprecated Internal to Moorage.
+     */
+    @Deprecated
     @FunctionalInterface
     public interface Trust {
         /** Returns a context that trusts only the certificates of a PEM text. */

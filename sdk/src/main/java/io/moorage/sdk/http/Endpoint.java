@@ -15,13 +15,20 @@ import org.jspecify.annotations.NullMarked;
  * @param certificateAuthority the only trusted CAs, in PEM; empty for those of the JDK
  * @param authorization value of the Authorization header; empty for none
  * @param remedy what the user can do if the server refuses the credentials, for the error message
+ * @deprecated Internal to Moorage. Applications use {@link io.moorage.sdk.MoorageApi#builder}.
  */
+@Deprecated
 @NullMarked
 public record Endpoint(String url, String certificateAuthority, String authorization, String remedy) {
     /** {@link URI#getHost} is null for a name with "_", as Docker Compose gives them. */
     private static final Pattern AUTHORITY = Pattern.compile("(?:[^@]*@)?(\\[[^]]+]|\\w[\\w.-]*)(?::(\\d{1,5})?)?");
 
-    /** Provides the endpoint for each attempt, because credentials may rotate. Thread-safe. */
+    /**
+     * Provides the endpoint for each attempt, because credentials may rotate. Thread-safe.
+     *
+     * @deprecated Internal to Moorage.
+     */
+    @Deprecated
     @FunctionalInterface
     public interface Source {
         Endpoint current();

@@ -1,6 +1,6 @@
 /**
  * Carries requests to API servers. {@link io.moorage.sdk.http.ApiClient} retries them and reads errors; below it,
- * {@link io.moorage.sdk.http.ConnectionPool} also serves mounts. This package knows no operation of the API.
+ * {@code ConnectionPool} also serves mounts. This package knows no operation of the API.
  */
 @NullMarked
 package io.moorage.sdk.http;

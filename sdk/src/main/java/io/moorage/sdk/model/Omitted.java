@@ -6,7 +6,12 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import org.jspecify.annotations.NullMarked;
 
-/** Leaves a field out of the JSON if it is null. Other null fields are written. */
+/**
+ * Leaves a field out of the JSON if it is null. Other null fields are written.
+ *
+ * @deprecated Internal to Moorage. Applications use {@link JsonInclude}.
+ */
+@Deprecated
 @NullMarked
 @Retention(RetentionPolicy.RUNTIME)
 @JacksonAnnotationsInside

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Converts the records to and from JSON. A server may be of another release than its client. So unknown fields are ignored, and a missing
  * text, list or map reads as empty unless its record allows null.
+ *
+ * @deprecated Internal to Moorage. Applications use a mapper of their own.
  */
+@Deprecated
 @NullMarked
 public final class Wire {
     /** Shared, so it must not be configured. */

@@ -1,6 +1,6 @@
 /**
  * The contract of the REST API: a record for each request and answer. API servers write them, and clients read them through
- * {@link io.moorage.sdk.model.Wire}. A test holds {@code openapi.yaml} against them. This package knows nothing of HTTP.
+ * {@code Wire}. A test holds {@code openapi.yaml} against them. This package knows nothing of HTTP.
  */
 @NullMarked
 package io.moorage.sdk.model;
