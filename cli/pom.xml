@@ -134,6 +134,18 @@
               <outputDirectory>${project.build.directory}/moorage/lib</outputDirectory>
             </configuration>
           </execution>
+          <execution>
+            <!-- The module packaging reads this list, and the POMs beside its jars. -->
+            <id>class-path</id>
+            <phase>package</phase>
+            <goals>
+              <goal>build-classpath</goal>
+            </goals>
+            <configuration>
+              <includeScope>runtime</includeScope>
+              <outputFile>${project.build.directory}/class-path</outputFile>
+            </configuration>
+          </execution>
         </executions>
       </plugin>
     </plugins>
