@@ -130,6 +130,19 @@ class LauncherScriptTest {
     }
 
     @Test
+    void theArchiveOfAReleaseRunsThroughALinkWithoutACompiler() throws Exception {
+        Path jre = java("usr/lib/jvm/jre-21", 21, false);
+        Path installed = executable("opt/moorage-1/bin/moorage", Files.readString(launcher));
+        launcher = Files.createSymbolicLink(root.resolve("usr/bin/moorage"), installed);
+        assertFails("opt/moorage-1/lib lacks the command's jars");
+        Path lib = Files.createDirectory(root.resolve("opt/moorage-1/lib"));
+        Files.createFile(lib.resolve("moorage-cli-1.jar"));
+        assertThat(run("status").status()).isZero();
+        assertThat(calls()).last().isEqualTo("ran " + jre + " status");
+        assertThat(root.resolve("opt/moorage-1/classes-21/made-for")).exists();
+    }
+
+    @Test
     void theFirstCallSaysThatItMakesTheClassArchiveAndTheSecondMakesNone() throws Exception {
         Path jdk = java("usr/lib/jvm/17", 17, true);
         Files.createDirectories(root.resolve("checkout/cli/target/moorage/lib"));
