@@ -3,7 +3,7 @@
 #
 #   image/class-archive.sh IMAGE.tar LIBRARIES FILES
 #
-# LIBRARIES has the jars of the moorage command. FILES has the image's class path in class-path, and gets image.jsa and RocksDB's library.
+# LIBRARIES has the jars of the moorage command. FILES has the image's class path in class-path, and gets image.jsa.
 set -euo pipefail
 image=$1 libraries=$2 files=$3
 die() { echo "class archive: $*; to build the image without one, add -P'!class-archive'" >&2; exit 1; }
@@ -35,4 +35,4 @@ for jar in "${jars[@]}"; do
 done
 "$java" -Dmoorage.classes="$work/made" -cp "$libraries/*" io.moorage.cli.ClassArchives "$class_path" ||
   die "it was not made; see the messages above"
-mv "$work/made/image.jsa" "$work"/made/librocksdbjni*.so "$files"
+mv "$work/made/image.jsa" "$files"

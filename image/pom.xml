@@ -20,25 +20,50 @@
     <!-- Files that the build adds to /app. -->
     <image.files>${project.build.directory}/files</image.files>
     <image.sharing>-Xshare:auto</image.sharing>
+    <!-- The platforms whose native libraries the image gets. -->
+    <image.platforms>linux/amd64,linux/arm64</image.platforms>
   </properties>
 
+  <!-- Jib adds no jar of these scopes. The module packaging supplies the jars, without the native libraries of other platforms. -->
   <dependencies>
     <dependency>
       <groupId>io.moorage</groupId>
       <artifactId>moorage-cli</artifactId>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>io.netty</groupId>
+          <artifactId>netty-tcnative-boringssl-static</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <!-- Netty's BOM gives its jar of each platform the scope runtime, so those are excluded. The SBOM still lists the library. -->
+      <groupId>io.netty</groupId>
+      <artifactId>netty-tcnative-boringssl-static</artifactId>
+      <scope>provided</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>io.netty</groupId>
+          <artifactId>netty-tcnative-boringssl-static</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.jspecify</groupId>
+      <artifactId>jspecify</artifactId>
+      <version>${jspecify.version}</version>
+      <scope>provided</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.moorage</groupId>
+      <artifactId>moorage-packaging</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 
   <build>
-    <resources>
-      <resource>
-        <directory>${project.basedir}/..</directory>
-        <includes>
-          <include>LICENSE</include>
-        </includes>
-        <targetPath>META-INF</targetPath>
-      </resource>
-    </resources>
     <plugins>
       <plugin>
         <groupId>org.cyclonedx</groupId>
@@ -63,21 +88,27 @@
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
+        <artifactId>maven-clean-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Jib's own class path begins with a directory, and a class archive allows only jars. -->
-            <id>class-path</id>
-            <phase>prepare-package</phase>
+            <!-- The former build may have been for another platform or version. -->
+            <id>former-contents</id>
+            <phase>initialize</phase>
             <goals>
-              <goal>build-classpath</goal>
+              <goal>clean</goal>
             </goals>
             <configuration>
-              <includeScope>runtime</includeScope>
-              <prefix>/app/libs</prefix>
-              <fileSeparator>/</fileSeparator>
-              <pathSeparator>:</pathSeparator>
-              <outputFile>${image.files}/class-path</outputFile>
+              <excludeDefaultDirectories>true</excludeDefaultDirectories>
+              <filesets>
+                <fileset>
+                  <directory>${project.build.directory}</directory>
+                  <includes>
+                    <include>libraries/**</include>
+                    <include>modules/**</include>
+                    <include>files/**</include>
+                  </includes>
+                </fileset>
+              </filesets>
             </configuration>
           </execution>
         </executions>
@@ -109,6 +140,8 @@
               <JAVA_TOOL_OPTIONS>${image.sharing} -Xlog:cds*=off -XX:+UseSerialGC -XX:-UsePerfData -Xms96m -XX:MaxRAMPercentage=35 -XX:MinHeapFreeRatio=15 -XX:MaxHeapFreeRatio=25 -XX:-ShrinkHeapInSteps -XX:TrimNativeHeapInterval=60000 -XX:+UseCompressedOops -XX:ReservedCodeCacheSize=240m -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1 -Djdk.reflect.useNativeAccessorOnly=true -XX:+UseTransparentHugePages -Djava.library.path=/app</JAVA_TOOL_OPTIONS>
               <!-- Java decodes file names by the locale. -->
               <LC_ALL>C.UTF-8</LC_ALL>
+              <!-- RocksDB's native library is there, and not in its jar. -->
+              <LD_LIBRARY_PATH>/app</LD_LIBRARY_PATH>
             </environment>
             <!-- Jib cannot declare a health check: github.com/GoogleContainerTools/jib/issues/676. -->
             <ports>
@@ -157,6 +190,14 @@
               <extraDirectories>
                 <paths>
                   <path>
+                    <from>${project.build.directory}/libraries</from>
+                    <into>/app</into>
+                  </path>
+                  <path>
+                    <from>${project.build.directory}/modules</from>
+                    <into>/app</into>
+                  </path>
+                  <path>
                     <from>${image.files}</from>
                     <into>/app</into>
                   </path>
@@ -191,10 +232,49 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>3.5.1</version>
+        <executions>
+          <execution>
+            <!-- Writes the directories libraries, modules and files. The first image needs them in the phase prepare-package. -->
+            <id>contents</id>
+            <phase>process-classes</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>${java.home}/bin/java</executable>
+              <arguments>
+                <argument>-cp</argument>
+                <argument>${project.basedir}/../packaging/target/classes</argument>
+                <argument>io.moorage.packaging.Distribution</argument>
+                <argument>image</argument>
+                <argument>${project.basedir}/..</argument>
+                <argument>${project.version}</argument>
+                <argument>${image.platforms}</argument>
+                <argument>${project.build.directory}</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <profile>
+      <id>named-platforms</id>
+      <activation>
+        <property>
+          <name>jib.from.platforms</name>
+        </property>
+      </activation>
+      <properties>
+        <image.platforms>${jib.from.platforms}</image.platforms>
+      </properties>
+    </profile>
     <profile>
       <!-- A class archive fits only the JVM that wrote it, and Jib runs nothing in an image. So a first image is unpacked here. It is
            for amd64, or for the one platform that jib.from.platforms names. -->
@@ -220,6 +300,18 @@
                   <goal>buildTar</goal>
                 </goals>
                 <configuration>
+                  <extraDirectories>
+                    <paths>
+                      <path>
+                        <from>${project.build.directory}/libraries</from>
+                        <into>/app</into>
+                      </path>
+                      <path>
+                        <from>${project.build.directory}/modules</from>
+                        <into>/app</into>
+                      </path>
+                    </paths>
+                  </extraDirectories>
                   <outputPaths>
                     <tar>${project.build.directory}/first-image.tar</tar>
                   </outputPaths>
@@ -230,7 +322,6 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>exec-maven-plugin</artifactId>
-            <version>3.5.1</version>
             <executions>
               <execution>
                 <id>class-archive</id>

@@ -57,7 +57,6 @@ final class ClassArchives {
                     .distinct()
                     .toList();
             archives.write(List.of(ClassArchive.IMAGE), both, arguments[0]);
-            archives.unpackRocksDb();
         } else if (ClassArchive.areSeparate()) {
             archives.write(
                     List.of(ClassArchive.CONTROL_PLANE, ClassArchive.NODE, ClassArchive.COMMAND),
