@@ -1,72 +1,112 @@
 #!/usr/bin/env bash
-# Makes a release from the checked-out commit: version, changelog, tests, artifacts, tag, and the next development version.
-# Works in a clone, so that a failure changes nothing here. Publishes nothing; it prints the commands that do.
+# Builds and tests a release of the checked-out commit, and puts its artifacts into target/release/VERSION.
+# Works in a clone, and changes nothing else here. deploy/publish.sh publishes the artifacts, and tags.
 #
-#   deploy/release.sh 0.1.0 [MAVEN-OPTION...]
+#   deploy/release.sh 0.1.0-rc.1 [MAVEN-OPTION...]      the options are for the builds that follow the tests
 #
-# Needs git, helm and perl. The artifacts go to target/release/VERSION.
+#   RELEASE_REPOSITORY      URL of a repository on GitHub, in place of the home in deploy/home.properties
+#   RELEASE_TESTS           command that builds and tests; .ci/run, which needs Debian and root. Elsewhere try './mvnw verify'
+#   RELEASE_ARCHITECTURES   of the image; 'amd64 arm64'
+#
+# Needs git, helm, perl and Python 3.10 or newer. Validates the OLM bundle if operator-sdk is on the PATH.
 set -euo pipefail
 home=$(cd "$(dirname "$0")/.." && pwd)
-die() { echo "release: $*" >&2; exit 1; }
-version=${1:-}
-[[ $version =~ ^([0-9]+)\.([0-9]+)\.([0-9]+)$ ]] || die "the version is '$version'; give three numbers, as in: deploy/release.sh 0.1.0"
-next=${BASH_REMATCH[1]}.${BASH_REMATCH[2]}.$((BASH_REMATCH[3] + 1))-SNAPSHOT
+# shellcheck source=deploy/release/common.sh
+. "$home/deploy/release/common.sh"
+read_version "${1:-}"
 shift
 cd "$home"
-command -v helm >/dev/null || die "helm is not on the PATH; install it, because it packs the chart"
+needs git helm perl python3 shasum
+
+unreleased_changes() { awk '/^## / { inside = /Unreleased/; next } inside' "$home/CHANGELOG.md"; }
+
+# Release notes and package indexes show a page outside of the repository, where its relative links lead nowhere.
+with_absolute_links() { # DIRECTORY of the page, with a final slash
+  BASE=$repository/blob/$tag DIRECTORY=$1 perl -pe '
+    s{\]\((?![a-z]+:|#)([^)]+)\)}{my $path = "/$ENV{DIRECTORY}$1"; 1 while $path =~ s{/[^/.]+/\.\./}{/}; "]($ENV{BASE}$path)"}ge'
+}
+
 [ -z "$(git status --porcelain)" ] || die "there are uncommitted changes; commit or stash them"
-last=$(git tag --list 'v[0-9]*' --merged | sort -V | tail -n 1)
-[ -z "$(git tag --list "v$version")" ] && printf '%s\n' "$last" "v$version" | sort -V -C ||
-  die "$version is released already, or older than $last; choose a higher version"
-notes=$(awk '/^## / { inside = /Unreleased/; next } inside' CHANGELOG.md)
-[[ $notes == *[a-z]* ]] || die "CHANGELOG.md lists nothing under Unreleased; say there what has changed"
+branch=$(git symbolic-ref --quiet --short HEAD) || die "no branch is checked out; check out the one to release"
+[ -z "$(git tag --list "$tag")" ] || die "$version is released already; choose a higher version"
+# A tilde sorts before the end of a name, as a candidate does before its release.
+highest=$({ git tag --list 'v[0-9]*' --merged; echo "$tag"; } | tr - '~' | sort -V | tail -n 1 | tr '~' -)
+[ "$highest" = "$tag" ] || die "$version is older than $highest; choose a higher version"
+changes=$(unreleased_changes)
+[[ $changes == *[a-z]* ]] || die "CHANGELOG.md lists nothing under Unreleased; say there what has changed"
+base=$(git rev-parse HEAD) time=$(date +%s)
+{ author=$(git config user.name) && email=$(git config user.email); } || die "git does not know you; set user.name and user.email"
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-git clone --quiet . "$work/source"
-for key in user.name user.email; do git -C "$work/source" config "$key" "$(git config "$key")"; done
-cd "$work/source"
+artifacts=$work/artifacts
+mkdir "$artifacts"
+commit_release "$work/source"
+git fetch --quiet --tags origin
+python3 -m venv "$work/python"
+python=$work/python/bin/python
+"$python" -m pip install --quiet --disable-pip-version-check --requirement deploy/release/requirements.txt
 
-set_version() { # VERSION
-  local former
-  former=$(sed -n 's/^version: //p' charts/moorage/Chart.yaml)
-  perl -0pi -e "s{(<artifactId>moorage</artifactId>\s*<version>)[^<]*}{\${1}$1}" pom.xml ./*/pom.xml
-  perl -pi -e "s{(?<![\d.])\Q$former\E(?![\d.])}{$1}" charts/moorage/Chart.yaml deploy/kustomize/base/operator.yaml
-  perl -pi -e "s{^version = .*}{version = \"${1/-SNAPSHOT/.dev0}\"}" clients/python/pyproject.toml
-  perl -pi -e "s{<version>[^<]*}{<version>$1}" docs/how-to/use-the-java-client.md
+say "building and testing $version"
+bash -c "${RELEASE_TESTS:-.ci/run}"
+shasum --algorithm 256 ./*/target/moorage-*-"$version".jar >"$work/tested"
+# Maven packs the jars again for each further goal. The build is reproducible, so they must come out the same.
+package() { # MAVEN-OPTION...
+  ./mvnw --quiet -DskipTests "$@" package
+  shasum --algorithm 256 --check --quiet "$work/tested" || die "these jars differ from the tested ones; make their build reproducible"
 }
-set_version "$version"
-perl -pi -e "s{^## \[Unreleased\]\$}{\$&\n\n## [$version] - $(date -u +%F)}" CHANGELOG.md
-git commit --quiet --all --message "Release $version"
-git tag --annotate "v$version" --message "Moorage $version"
 
-# An archive holds the image of one platform. Publishing builds it for all.
-./mvnw -Pimage -Dimage.goal=buildTar -Djib.from.platforms=linux/amd64 "$@" verify
-out=$work/artifacts command=$work/moorage-$version
-mkdir -p "$out" "$command/cli/target/moorage"
-mv image/target/moorage-image.tar "$out/moorage-image-$version-amd64.tar"
-cp image/target/classes/META-INF/sbom/moorage.cdx.json "$out/moorage-$version.cdx.json"
-./mvnw --quiet -Prelease -DskipTests -pl sdk -am "$@" package
-cp "sdk/target/moorage-sdk-$version"{,-sources,-javadoc}.jar "$out"
-helm package charts/moorage --destination "$out" >/dev/null
-awk 'FNR == 1 { print "---" } { print }' charts/moorage/crds/*.yaml >"$out/moorage-definitions-$version.yaml"
-cp moorage LICENSE "$command"
-cp -R cli/target/moorage/lib "$command/cli/target/moorage"
-tar -czf "$out/moorage-cli-$version.tar.gz" -C "$work" "moorage-$version"
-[[ $("$command/moorage" --version) == *"$version"* ]] || die "the packed command does not report version $version"
-printf '%s\n' "$notes" >"$out/notes.md"
-(cd "$out" && shasum --algorithm 256 moorage-* >SHA256SUMS)
+say "packing the command and the clients"
+deploy/archive.sh "$version" "$artifacts"
+mkdir "$work/command"
+tar -xzf "$artifacts/moorage-cli-$version.tar.gz" -C "$work/command"
+[[ $("$work/command/moorage-$version/bin/moorage" --version) == "moorage $version,"* ]] || die "the packed command does not report version $version"
 
-set_version "$next"
-git commit --quiet --all --message "Begin $next"
-cd "$home"
-git pull --quiet --ff-only --no-tags "$work/source"
-git fetch --quiet "$work/source" tag "v$version"
-mkdir -p "target/release/$version"
-mv "$out"/* "target/release/$version"
-cat <<TEXT
+package -Prelease -pl sdk -am "$@"
+cp "sdk/target/moorage-sdk-$version"{,-sources,-javadoc}.jar "$artifacts"
+cp sdk/target/.flattened-pom.xml "$artifacts/moorage-sdk-$version.pom"
 
-Moorage $version is tagged as v$version, and its artifacts are in target/release/$version. To publish it:
-  git push --follow-tags
-  deploy/publish.sh $version REGISTRY/PATH MAVEN-REPOSITORY-URL
+mkdir "$work/client"
+git archive HEAD:clients/python | tar -xf - -C "$work/client"
+cp LICENSE "$work/client"
+with_absolute_links clients/python/ <clients/python/README.md >"$work/client/README.md"
+SOURCE_DATE_EPOCH=$time "$python" -m build --quiet --quiet --outdir "$artifacts" "$work/client"
+
+mkdir "$work/images"
+for architecture in ${RELEASE_ARCHITECTURES:-amd64 arm64}; do
+  say "building the image for $architecture"
+  # No file of one platform may get into the image of the next.
+  rm -rf image/target
+  package -Pimage -pl image -am -Dimage.goal=buildTar "-Djib.from.platforms=linux/$architecture" "$@"
+  mv image/target/moorage-image.tar "$work/images/$architecture.tar"
+done
+cp image/target/classes/META-INF/sbom/moorage.cdx.json "$artifacts/moorage-$version.cdx.json"
+image=$registry/moorage:$version
+digest=$("$python" deploy/release/image.py "$image" "$artifacts/moorage-image-$version.tar" "$work"/images/*.tar)
+
+say "packing the chart and the manifests"
+"$python" deploy/release/manifests.py "$image@$digest" "$work/manifests" "$artifacts"
+if command -v operator-sdk >/dev/null; then (cd "$work/manifests" && operator-sdk bundle validate "./moorage-olm-$version"); fi
+
+with_absolute_links '' >"$artifacts/notes.md" <<TEXT
+[Install it](docs/how-to/install.md), or read [what a release promises, and how to upgrade](docs/releases.md).
+
+- Image: \`$image@$digest\`
+- Chart: \`oci://$registry/charts/moorage\`, version \`$version\`
+$changes
 TEXT
+cat >"$artifacts/release.properties" <<TEXT
+base=$base
+branch=$branch
+time=$time
+author=$author
+email=$email
+commit=$release_commit
+digest=$digest
+TEXT
+(cd "$artifacts" && shasum --algorithm 256 moorage-* >SHA256SUMS)
+
+rm -rf "$out"
+mkdir -p "$(dirname "$out")"
+mv "$artifacts" "$out"
+say "Moorage $version is in target/release/$version. To publish it: deploy/publish.sh $version"
