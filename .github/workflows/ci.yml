@@ -17,14 +17,10 @@ jobs:
       image: mambaorg/micromamba:debian12-slim
       options: --user root --privileged --init
     steps:
-      - name: Install what .ci/run needs
-        run: |
-          apt-get update -qq
-          apt-get install -y -qq --no-install-recommends build-essential curl fuse3 git iproute2 openjdk-17-jdk-headless procps python3-venv unzip
-          micromamba create --yes --quiet --prefix /opt/toolchains --channel conda-forge nodejs rust
-          echo /opt/toolchains/bin >>"$GITHUB_PATH"
-          git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/checkout@v4
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates git
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           fetch-depth: 0
+          persist-credentials: false
+      - run: .github/prepare-container.sh
       - run: .ci/run
