@@ -14,16 +14,16 @@
       <url>https://www.apache.org/licenses/LICENSE-2.0</url>
     </license>
   </licenses>
-  <url>https://github.com/moorage/moorage</url>
+  <url>https://repository.invalid/moorage</url>
   <developers>
     <developer>
       <name>The Moorage project</name>
-      <url>https://github.com/moorage/moorage</url>
+      <url>https://repository.invalid/moorage</url>
     </developer>
   </developers>
   <scm child.scm.url.inherit.append.path="false" child.scm.connection.inherit.append.path="false">
-    <url>https://github.com/moorage/moorage</url>
-    <connection>scm:git:https://github.com/moorage/moorage.git</connection>
+    <url>https://repository.invalid/moorage</url>
+    <connection>scm:git:https://repository.invalid/moorage.git</connection>
   </scm>
 
   <modules>

@@ -4,7 +4,7 @@
 # load, takes a snapshot and grows disks. It also kills the operator in the middle of most steps, deletes volumes with
 # both policies, upgrades and uninstalls. After each step it compares every acknowledged byte.
 #
-#   E2E_IMAGE=docker.io/library/moorage:dev deploy/e2e.sh
+#   E2E_IMAGE=localhost/moorage:dev deploy/e2e.sh
 #
 # e2e/common.sh says what it needs, and has more settings.
 #   E2E_FORMER_IMAGE   if set, e2e/upgrade.sh runs first

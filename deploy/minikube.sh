@@ -32,9 +32,9 @@ minikube status >/dev/null 2>&1 || {
 # A new tag for each build, so that Kubernetes notices the change.
 tag=dev-$(date -u +%Y%m%d%H%M%S)
 architecture=$(k get nodes --output 'jsonpath={.items[0].status.nodeInfo.architecture}')
-say "building moorage:$tag for $architecture"
+say "building localhost/moorage:$tag for $architecture"
 (cd "$home" && ./mvnw -q -Pimage -DskipTests -pl image -am package -Dimage.goal=buildTar \
-  -Djib.from.platforms="linux/$architecture" -Djib.to.image="moorage:$tag")
+  -Djib.from.platforms="linux/$architecture" -Djib.to.image="localhost/moorage:$tag")
 minikube image load "$home/image/target/moorage-image.tar"
 
 say "installing the operator"

@@ -3,7 +3,7 @@
 # while a client writes and reads. At the end it compares every acknowledged byte, and prints the longest time without a
 # write and without a read for each kind of event.
 #
-#   E2E_IMAGE=docker.io/library/moorage:dev deploy/week.sh
+#   E2E_IMAGE=localhost/moorage:dev deploy/week.sh
 #
 # e2e/common.sh says what it needs, and has more settings.
 #   SEED      repeats the order of the events and the nodes that they hit; random

@@ -14,7 +14,7 @@
     <!-- Needs Java 24 or newer, and glibc and libstdc++ for RocksDB. Needs no shell. The digest fixes the content; renew it for
          each release: `docker buildx imagetools inspect eclipse-temurin:25-jre-noble` prints the present one. -->
     <jib.from.image>docker.io/library/eclipse-temurin:25-jre-noble@sha256:d9a39a23634650173f1e2bbc176227af9728587ecf0f4b62d53e9355cd7a19ab</jib.from.image>
-    <jib.to.image>ghcr.io/moorage/moorage:${project.version}</jib.to.image>
+    <jib.to.image>registry.invalid/moorage:${project.version}</jib.to.image>
     <image.archive>${project.build.directory}/moorage-image.tar</image.archive>
     <image.goal>build</image.goal>
     <!-- Files that the build adds to /app. -->
@@ -128,6 +128,8 @@
             <labels>
               <org.opencontainers.image.title>Moorage</org.opencontainers.image.title>
               <org.opencontainers.image.description>Storage node, API server, operator, CSI driver and command of Moorage</org.opencontainers.image.description>
+              <!-- GitHub's registry links the package to the repository by this label. -->
+              <org.opencontainers.image.source>${project.url}</org.opencontainers.image.source>
               <org.opencontainers.image.version>${project.version}</org.opencontainers.image.version>
               <org.opencontainers.image.licenses>Apache-2.0</org.opencontainers.image.licenses>
             </labels>

@@ -1,6 +1,6 @@
 # Values for minikube: one small machine and a locally built image. Used by deploy/minikube.sh.
 image:
-  repository: docker.io/library/moorage
+  repository: localhost/moorage
   tag: dev
   pullPolicy: Never
 watchAllNamespaces: true

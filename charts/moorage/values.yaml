@@ -6,8 +6,8 @@ fullnameOverride: ""
 
 # Image of the operator, and of StorageClusters whose spec names none.
 image:
-  repository: ghcr.io/moorage/moorage
-  # If empty: the chart's appVersion.
+  repository: registry.invalid/moorage
+  # If empty: the chart's appVersion. A released chart adds the digest, unless you name another repository or tag.
   tag: ""
   # sha256:...; takes precedence over the tag.
   digest: ""
@@ -69,6 +69,7 @@ rbac:
 definitions:
   # If true, a Job applies this chart's custom resource definitions before each install and upgrade. If false, apply them by hand:
   # kubectl apply --server-side --force-conflicts --kustomize charts/moorage/crds
+  # Each release also has them in one file, moorage-definitions-VERSION.yaml.
   apply: true
 
 priorityQuota:
@@ -94,7 +95,7 @@ prometheusRule:
   # Alert if a storage node's disk is expected to be full within this time.
   diskFullWithinHours: 96
   # Page that says what to do about each alert. Each one links to the section of its name.
-  runbookUrl: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md
+  runbookUrl: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md
 # A ConfigMap with the dashboard, which Grafana's sidecar finds by its label.
 dashboard:
   enabled: false

@@ -14,7 +14,7 @@
 #   E2E_REPLACE_MACHINE  command that DESTROYS the one of these machines that its argument names, with its local disks, deletes
 #                      its Node, and adds a new machine. By default no machine is lost
 # shellcheck shell=bash disable=SC2154
-: "${E2E_IMAGE:?set it to the image to test, such as docker.io/library/moorage:dev}"
+: "${E2E_IMAGE:?set it to the image to test, such as localhost/moorage:dev}"
 pull=${E2E_PULL_POLICY:-IfNotPresent} client_image=${E2E_CLIENT_IMAGE:-docker.io/curlimages/curl:8.16.0}
 patience=${E2E_PATIENCE:-300} machines=${E2E_MACHINES:-} api_version=moorage.io/v1beta1 chart=$home/charts/moorage disk_gib=2
 id=$(basename "$0" .sh)-$(date +%H%M%S)

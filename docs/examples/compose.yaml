@@ -1,6 +1,6 @@
 services:
   moorage:
-    image: moorage:dev
+    image: registry.invalid/moorage:0.1.0-SNAPSHOT
     command: serve /data
     environment:
       MOORAGE_ACCESS_KEY: app

@@ -193,7 +193,7 @@ tests:
             exp_annotations:
               summary: The disk of storage/main-node-1 is full in 2d 18h 40m 0s, at the rate of the last day.
               description: Then writes fail with 507.
-              runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragediskfillsup
+              runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragediskfillsup
   - name: a disk that fills slowly, or is half empty
     interval: 1m
     input_series:

@@ -11,7 +11,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragegroupwithoutleader
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragegroupwithoutleader
           summary: Group {{ $labels.group }} of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} has no leader.
           description: Volumes in it refuse writes with 503, and files with data in it cannot be read completely.
       - alert: MoorageVolumeLocked
@@ -20,7 +20,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragevolumelocked
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragevolumelocked
           summary: "An encrypted volume of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} waits for its key."
           description: Its locked replicas serve no requests. Their data is intact.
       - alert: MoorageKeyUnavailable
@@ -29,7 +29,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragekeyunavailable
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragekeyunavailable
           summary: "The wrapping key of an encrypted volume of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} cannot be used."
           description: The volume works until all its replicas restart.
       - alert: MoorageClusterNotReady
@@ -41,7 +41,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclusternotready
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclusternotready
           summary: StorageCluster {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} is not ready.
           description: No API server answers, the cluster has not started, or files are lost. The message of the condition Ready says which.
       - alert: MoorageRequestsFail
@@ -60,7 +60,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragerequestsfail
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragerequestsfail
           summary: >-
             {{ $value | humanizePercentage }} of the requests to {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} fail.
           description: API servers answer with 5xx for reasons other than full disks.
@@ -77,7 +77,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereplicaslost
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereplicaslost
           summary: "{{ $value }} replicas on {{ $labels.namespace }}/{{ $labels.pod }} are lost or damaged, and not rebuilt elsewhere."
           description: Everything works, but their groups tolerate one failure less.
       - alert: MoorageReplicaLags
@@ -90,7 +90,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereplicalags
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereplicalags
           summary: A replica on {{ $labels.namespace }}/{{ $labels.pod }} is {{ $value }} log entries behind and does not catch up.
           description: Its group tolerates one failure less. Group {{ $labels.group }}.
       - alert: MoorageExtentsMissing
@@ -101,7 +101,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#moorageextentsmissing
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#moorageextentsmissing
           summary: "{{ $labels.namespace }}/{{ $labels.pod }} lacks {{ $value }} pieces of data and does not get them from other replicas."
           description: Files are served from the other replicas. A further failure may make some unreadable.
       - alert: MoorageDamagedData
@@ -109,7 +109,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragedamageddata
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragedamageddata
           summary: The disk of {{ $labels.namespace }}/{{ $labels.pod }} returned damaged data.
           description: No client received it, and it is repaired from another replica. The disk may be about to fail.
       - alert: MoorageScrubOverdue
@@ -118,7 +118,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragescruboverdue
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragescruboverdue
           summary: "{{ $labels.namespace }}/{{ $labels.pod }} has data that was not verified for {{ $value | humanizeDuration }}."
           description: Damage that nobody reads stays unnoticed, until the other copies are lost too.
       - alert: MoorageClockSkew
@@ -127,7 +127,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclockskew
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclockskew
           summary: The clock of {{ $labels.namespace }}/{{ $labels.pod }} differs from that of Prometheus by {{ $value | humanizeDuration }}.
           description: Files get wrong times. While a clock is ahead, Object Lock can end early.
 
@@ -139,7 +139,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragediskfull
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragediskfull
           summary: The disk of {{ $labels.namespace }}/{{ $labels.pod }} is full.
           description: Writes fail with 507, unless other nodes take them. Reads and deletes work.
       - alert: MoorageSpaceLow
@@ -148,7 +148,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragespacelow
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragespacelow
           summary: "StorageCluster {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} is low on disk space: {{ $labels.reason }}."
           description: The condition SpaceLow has the numbers, and says what to do.
       - alert: MoorageDiskFillsUp
@@ -161,7 +161,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragediskfillsup
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragediskfillsup
           summary: The disk of {{ $labels.namespace }}/{{ $labels.pod }} is full in {{ $value | humanizeDuration }}, at the rate of the last day.
           description: Then writes fail with 507.
 
@@ -174,7 +174,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragecertificateexpires
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragecertificateexpires
           summary: >-
             Certificate {{ $labels.certificate }} of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} was not renewed and expires in
             {{ $value | humanizeDuration }}.
@@ -185,7 +185,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragecertificateexpires
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragecertificateexpires
           summary: >-
             Certificate {{ $labels.certificate }} of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} expires in
             {{ $value | humanizeDuration }}.
@@ -196,7 +196,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#moorageupdatestuck
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#moorageupdatestuck
           summary: The update of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} is stuck.
           description: A restarted storage node does not recover. The others keep running, and other clusters wait with their update.
       - alert: MoorageClusterDegraded
@@ -209,7 +209,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclusterdegraded
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclusterdegraded
           summary: "StorageCluster {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} differs from its spec: {{ $labels.reason }}."
           description: The operator cannot resolve this itself. The condition Degraded says what to do.
       - alert: MoorageBackupOverdue
@@ -217,7 +217,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragebackupoverdue
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragebackupoverdue
           summary: >-
             ScheduledBackup {{ $labels.namespace }}/{{ $labels.schedule }} has made no complete backup for {{ $value | humanizeDuration }}.
           description: Losing the cluster now would lose all writes after the last backup.
@@ -227,7 +227,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragebackupdegraded
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragebackupdegraded
           summary: ScheduledBackup {{ $labels.namespace }}/{{ $labels.schedule }} has failed, or its repository is damaged.
           description: Its condition Degraded says what is wrong.
       - alert: MoorageColdStoreFailing
@@ -236,7 +236,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragecoldstorefailing
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragecoldstorefailing
           summary: Cold store {{ $labels.store }} of {{ $labels.namespace }}/{{ $labels.cluster }} fails.
           description: Cold data may be unreadable. status.coldStores of the StorageCluster says what is wrong.
       - alert: MoorageReplicationBehind
@@ -246,7 +246,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereplicationbehind
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereplicationbehind
           summary: >-
             The copy of Volume {{ $labels.namespace }}/{{ $labels.volume }} at its second site is {{ $value | humanizeDuration }} old.
           description: Losing the primary now would lose all writes after the last checkpoint.
@@ -259,7 +259,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragewriteswillstop
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragewriteswillstop
           summary: Volume {{ $labels.namespace }}/{{ $labels.volume }} is read-only, or will be soon, because its second site is behind.
           description: Its status.replication.writableUntil says when writes stop.
       - alert: MoorageReplicationUnhealthy
@@ -268,7 +268,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereplicationunhealthy
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereplicationunhealthy
           summary: Volume {{ $labels.namespace }}/{{ $labels.volume }} is not fully replicated.
           description: Its condition Replicating says what is wrong.
       - alert: MoorageJobKeepsFailing
@@ -276,7 +276,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragejobkeepsfailing
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragejobkeepsfailing
           summary: >-
             A {{ $labels.kind }} job of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} has failed for {{ $value | humanizeDuration }}.
           description: The mover keeps trying. The command "moorage jobs" shows the error.
@@ -290,7 +290,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemoverdown
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemoverdown
           summary: The mover of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} is down.
           description: Files are served, but nothing is backed up, restored, replicated or moved.
       - alert: MoorageOperatorAbsent
@@ -299,7 +299,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#moorageoperatorabsent
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#moorageoperatorabsent
           summary: No Moorage operator is running.
           description: Files are served, but nothing heals, scales or is updated.
       - alert: MoorageClusterNotReconciled
@@ -309,7 +309,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclusternotreconciled
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclusternotreconciled
           summary: >-
             The operator has not looked after {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} for {{ $value | humanizeDuration }}.
           description: Files are served, but nothing heals, scales or is updated in this cluster.
@@ -320,7 +320,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereconcilesfail
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragereconcilesfail
           summary: The operator keeps failing to reconcile a {{ $labels.kind }}.
           description: Its log names the resource and the cause.
   - name: moorage-mounts
@@ -331,7 +331,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountcallshang
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountcallshang
           summary: A call to the mount of {{ $labels.volume }} on {{ $labels.node }} has waited for {{ $value | humanizeDuration }}.
           description: The program that made it hangs. The mount daemon's log says what it waits for.
       - alert: MoorageMountWritesNotSent
@@ -340,7 +340,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountwritesnotsent
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountwritesnotsent
           summary: Writes to {{ $labels.volume }} on {{ $labels.node }} have not reached the cluster for {{ $value | humanizeDuration }}.
           description: They exist only on that machine. Do not drain or restart it.
       - alert: MoorageMountLostWrites
@@ -351,7 +351,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountlostwrites
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountlostwrites
           summary: The mount of {{ $labels.volume }} on {{ $labels.node }} has dropped writes.
           description: Programs got an error from write, fsync or close. The mount daemon's log has the cause.
       - alert: MoorageMountLeaseNotRenewed
@@ -360,7 +360,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountleasenotrenewed
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountleasenotrenewed
           summary: The mount of {{ $labels.volume }} on {{ $labels.node }} cannot renew its lease.
           description: When the lease ends, other writers can take the locks and the directory of the mount. Its unsent writes then give errors.
       - alert: MoorageMountLeaseLost
@@ -370,7 +370,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountleaselost
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountleaselost
           summary: The mount of {{ $labels.volume }} on {{ $labels.node }} has lost its lease.
           description: Its locks were released. Programs that held one get errors until they open the file again.
       - alert: MoorageMountErrors
@@ -380,7 +380,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemounterrors
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemounterrors
           summary: Calls to the mount of {{ $labels.volume }} on {{ $labels.node }} keep failing with EIO.
           description: The mount daemon's log has the cause.
       - alert: MoorageMountDaemonDown
@@ -390,6 +390,6 @@ groups:
         labels:
           severity: critical
         annotations:
-          runbook_url: https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountdaemondown
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountdaemondown
           summary: The mount daemon on {{ $labels.node }} does not answer.
           description: If it is down, all calls to the mounts of that machine wait.

@@ -53,11 +53,16 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end -}}
 {{- end -}}
 
+{{/* A released chart has the digest of its image in an annotation. As the default of image.digest, it would override a user's tag. */}}
 {{- define "moorage.image" -}}
+{{- $tagged := printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) -}}
+{{- $released := index .Chart.Annotations "moorage.io/image" | default "" -}}
 {{- if .Values.image.digest -}}
 {{- printf "%s@%s" .Values.image.repository .Values.image.digest -}}
+{{- else if hasPrefix (printf "%s@" $tagged) $released -}}
+{{- $released -}}
 {{- else -}}
-{{- printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) -}}
+{{- $tagged -}}
 {{- end -}}
 {{- end -}}
 

@@ -17,6 +17,6 @@ spec:
   {{- .Files.Get "alerts/rules.yaml"
       | replace `up{job="moorage", namespace="moorage-system"}` $operator
       | replace "< 96 * 3600" $hours
-      | replace "https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md" .Values.prometheusRule.runbookUrl
+      | replace "https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md" .Values.prometheusRule.runbookUrl
       | nindent 2 }}
 {{- end }}

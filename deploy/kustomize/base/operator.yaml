@@ -260,7 +260,7 @@ spec:
       terminationGracePeriodSeconds: 30
       containers:
         - name: operator
-          image: "ghcr.io/moorage/moorage:0.1.0-SNAPSHOT"
+          image: "registry.invalid/moorage:0.1.0-SNAPSHOT"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
@@ -282,7 +282,7 @@ spec:
             - name: WATCH_NAMESPACES
               value: ""
             - name: MOORAGE_IMAGE
-              value: "ghcr.io/moorage/moorage:0.1.0-SNAPSHOT"
+              value: "registry.invalid/moorage:0.1.0-SNAPSHOT"
             - name: SERVICE_MONITOR_LABELS
               value: ""
             - name: LOG_FORMAT

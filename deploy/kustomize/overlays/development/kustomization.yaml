@@ -5,8 +5,8 @@ resources:
   - ../../base
   - cluster.yaml
 images:
-  - name: ghcr.io/moorage/moorage
-    newName: docker.io/library/moorage
+  - name: registry.invalid/moorage
+    newName: localhost/moorage
     newTag: dev
 patches:
   - target:
@@ -34,7 +34,7 @@ patches:
                   - name: LOG_FORMAT
                     value: text
                   - name: MOORAGE_IMAGE
-                    value: docker.io/library/moorage:dev
+                    value: localhost/moorage:dev
                 resources:
                   requests:
                     cpu: 50m

@@ -7,11 +7,14 @@ import java.util.Properties;
 /** The version of this program, which the build writes to a properties file. */
 public final class BuildVersion {
     /** For example 0.1.0; "unknown" outside of a build. */
-    public static final String CURRENT = read();
+    public static final String CURRENT = read("version");
+
+    /** URL of the repository that has the source and the manual; "unknown" outside of a build. */
+    public static final String REPOSITORY = read("repository");
 
     private BuildVersion() {}
 
-    private static String read() {
+    private static String read(String key) {
         Properties properties = new Properties();
         try (InputStream in = BuildVersion.class.getResourceAsStream("/moorage-version.properties")) {
             if (in != null) {
@@ -20,6 +23,6 @@ public final class BuildVersion {
         } catch (IOException e) {
             // A program without a version still works.
         }
-        return properties.getProperty("version", "unknown");
+        return properties.getProperty(key, "unknown");
     }
 }

@@ -2,6 +2,7 @@ package io.moorage.console.cluster;
 
 import io.moorage.console.web.Words;
 import io.moorage.crds.Moorage;
+import io.moorage.protocol.BuildVersion;
 import io.moorage.sdk.model.ClusterState.ClusterCondition;
 import io.moorage.sdk.model.HealthReport;
 import io.moorage.sdk.model.JobInfo;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record Finding(boolean isOutage, String what, String remedy, String alert) {
-    private static final String RUNBOOKS = "https://github.com/moorage/moorage/blob/main/docs/how-to/answer-alerts.md#";
+    private static final String RUNBOOKS = BuildVersion.REPOSITORY + "/blob/main/docs/how-to/answer-alerts.md#";
     private static final int MAX_NAMES = 5;
 
     /** One failure may be a leader change. */

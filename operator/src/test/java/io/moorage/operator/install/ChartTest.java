@@ -10,13 +10,16 @@ import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.dialect.Dialects;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.moorage.crds.Moorage;
+import io.moorage.protocol.BuildVersion;
 import io.moorage.testkit.DocumentedMetrics;
 import java.io.IOException;
+import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -79,6 +82,24 @@ class ChartTest {
         String version = pom.substring(pom.indexOf("<version>") + "<version>".length(), pom.indexOf("</version>"));
         assertThat(chart.path("version").asText()).isEqualTo(version);
         assertThat(chart.path("appVersion").asText()).isEqualTo(version);
+    }
+
+    @Test
+    void chartAndBuildNameTheHomeOfTheProject() throws IOException {
+        JsonNode chart = YAML.readTree(CHART.resolve("Chart.yaml").toFile());
+        JsonNode values = YAML.readTree(CHART.resolve("values.yaml").toFile());
+        assertThat(values.at("/image/repository").asText()).isEqualTo(home("registry") + "/moorage");
+        assertThat(chart.path("home").asText()).isEqualTo(home("repository"));
+        assertThat(BuildVersion.REPOSITORY).isEqualTo(home("repository"));
+    }
+
+    /** Returns a value of the setting that says where the project lives. */
+    static String home(String key) throws IOException {
+        Properties home = new Properties();
+        try (Reader text = Files.newBufferedReader(ROOT.resolve("deploy/home.properties"))) {
+            home.load(text);
+        }
+        return home.getProperty(key);
     }
 
     @Test

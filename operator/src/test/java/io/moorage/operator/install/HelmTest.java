@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.moorage.protocol.BuildVersion;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -204,8 +206,7 @@ class HelmTest {
     void numbersInFilesKeepTheirDigitsOrAreRefused() throws Exception {
         Path values = Files.writeString(work.resolve("values.yaml"), "image: {tag: 20260101}\nwatchNamespaces: [null]");
         Release release = render("--values=" + values);
-        assertThat(release.workloads().flatMap(workload -> workload.findValuesAsText("image").stream()))
-                .containsOnly("ghcr.io/moorage/moorage:20260101");
+        assertThat(images(release)).containsOnly(ChartTest.home("registry") + "/moorage:20260101");
         assertThat(release.all("Role")
                         .map(role -> role.at("/metadata/namespace").textValue()))
                 .contains("null");
@@ -215,6 +216,37 @@ class HelmTest {
             assertThat(run("helm", "template", chart(), "--values=" + values).text())
                     .contains("image.tag: Helm has read the text as the number", "put it in quotes");
         }
+    }
+
+    /** deploy/release/manifests.py adds this annotation to the chart that it packs. */
+    @Test
+    void releasedChartPinsItsOwnImageAndNoOther() throws Exception {
+        Path released = work.resolve("released");
+        assertThat(run("cp", "-R", chart(), released.toString()).code()).isZero();
+        String repository = ChartTest.home("registry") + "/moorage";
+        String digest = "sha256:" + "a".repeat(64);
+        String pinned = repository + ":" + BuildVersion.CURRENT + "@" + digest;
+        Path metadata = released.resolve("Chart.yaml");
+        Files.writeString(metadata, Files.readString(metadata) + "  moorage.io/image: " + pinned + "\n");
+
+        String otherDigest = "sha256:" + "b".repeat(64);
+        Map<String, String> imagesByValue = Map.of(
+                "csi.enabled=false",
+                pinned,
+                "image.tag=2",
+                repository + ":2",
+                "image.digest=" + otherDigest,
+                repository + "@" + otherDigest,
+                "image.repository=mirror.example.org/moorage",
+                "mirror.example.org/moorage:" + BuildVersion.CURRENT);
+        for (Map.Entry<String, String> expected : imagesByValue.entrySet()) {
+            Output rendered = run("helm", "template", "moorage", released.toString(), "--set=" + expected.getKey());
+            assertThat(images(Release.of(rendered))).as(expected.getKey()).containsOnly(expected.getValue());
+        }
+    }
+
+    private static Stream<String> images(Release release) {
+        return release.workloads().flatMap(workload -> workload.findValuesAsText("image").stream());
     }
 
     @Test
