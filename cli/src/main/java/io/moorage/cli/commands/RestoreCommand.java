@@ -159,6 +159,7 @@ public final class RestoreCommand extends CliCommand {
             }
             List<String> created = create(resources, cluster, problems);
             if (!dryRun) {
+                releaseMemory();
                 for (PlannedResource each : plan.volumes()) {
                     session.info("filling volume " + each.name());
                     await(each, cluster).ifPresent(problems::add);
@@ -172,6 +173,11 @@ public final class RestoreCommand extends CliCommand {
             throw Failure.ofLines(ExitCode.FAILED, problems, null);
         }
         return ExitCode.DONE;
+    }
+
+    /** Deriving the repository's key took 32 MiB. In a container, the server needs that memory while this command only waits. */
+    private static void releaseMemory() {
+        System.gc();
     }
 
     private void checkOptions() {
@@ -224,6 +230,7 @@ public final class RestoreCommand extends CliCommand {
         RestoreInPlace restore = new RestoreInPlace(
                 session, options, new RestoreInPlace.Request(backup, as == null ? volume : as, prefix, delete, dryRun));
         if (manifestsFor == null) {
+            releaseMemory();
             restore.run();
         } else {
             printYaml(restore.manifests());

@@ -25,12 +25,15 @@ final class HeapTrimmer {
     private final LongSupplier heapBytes;
     private final Supplier<Duration> cpuTime;
     private final Runnable collector;
+    private final long minTrimmedBytes;
     private long allowedBytes;
     private int steps;
     private Duration cpuBeforePeriod;
     private boolean hasWorked;
 
-    HeapTrimmer(LongSupplier heapBytes, Supplier<Duration> cpuTime, Runnable collector) {
+    HeapTrimmer(LongSupplier heapBytes, long maxHeapBytes, Supplier<Duration> cpuTime, Runnable collector) {
+        // In a small container, a heap at its maximum leaves no room for a command beside the server.
+        this.minTrimmedBytes = Math.min(MIN_TRIMMED_BYTES, maxHeapBytes / 4 * 3);
         this.heapBytes = heapBytes;
         this.cpuTime = cpuTime;
         this.collector = collector;
@@ -41,6 +44,7 @@ final class HeapTrimmer {
     static void start() {
         HeapTrimmer trimmer = new HeapTrimmer(
                 Runtime.getRuntime()::totalMemory,
+                Runtime.getRuntime().maxMemory(),
                 () -> ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO),
                 System::gc);
         Future<?> unused = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("heap-trimmer"))
@@ -69,7 +73,7 @@ final class HeapTrimmer {
         allowedBytes = allowance(heapBytes.getAsLong());
     }
 
-    private static long allowance(long bytes) {
-        return Math.max(MIN_TRIMMED_BYTES, bytes + bytes / 2);
+    private long allowance(long bytes) {
+        return Math.max(minTrimmedBytes, bytes + bytes / 2);
     }
 }

@@ -62,7 +62,7 @@ final class PartConfigs {
                 "memory.block-cache-bytes",
                 Long.toString(Math.min(16 * MIB, HEAP_BYTES / 16)),
                 "memory.write-buffer-bytes",
-                Long.toString(Math.max(4 * MIB, Math.min(32 * MIB, HEAP_BYTES / 8))),
+                Long.toString(Math.max(4 * MIB, HEAP_BYTES / 16)),
                 // Ratis keeps the open segment and two more on the heap.
                 "raft.log-segment-bytes",
                 "8MiB",

@@ -13,11 +13,24 @@ class HeapTrimmerTest {
     private Duration cpuTime = Duration.ZERO;
     private int collections;
 
-    private final HeapTrimmer trimmer = new HeapTrimmer(() -> heapBytes, () -> cpuTime, () -> {
-        collections++;
-        heapBytes = neededBytes;
-        cpuTime = cpuTime.plusSeconds(2);
-    });
+    private HeapTrimmer trimmer = newTrimmer(8192 * MIB);
+
+    private HeapTrimmer newTrimmer(long maxHeapBytes) {
+        return new HeapTrimmer(() -> heapBytes, maxHeapBytes, () -> cpuTime, () -> {
+            collections++;
+            heapBytes = neededBytes;
+            cpuTime = cpuTime.plusSeconds(2);
+        });
+    }
+
+    @Test
+    void theHeapOfASmallContainerIsCollectedBeforeItsMaximum() {
+        trimmer = newTrimmer(180 * MIB);
+        heapBytes = 150 * MIB;
+        run(1, Duration.ofSeconds(1));
+
+        assertThat(collections).isOne();
+    }
 
     @Test
     void collectsOnceAfterEachBusyTime() {
