@@ -14,7 +14,7 @@ former_registry=$(sed -n 's/^registry=//p' deploy/home.properties)
 
 # Docker completes an image name without a registry, such as moorage:dev, to one on Docker Hub.
 check() {
-  git grep -nI moorage -- . ':!deploy/home.sh' ':!*/src/test/*' |
+  git grep -nI moorage -- . ':!deploy/home.*' ':!*/src/test/*' |
     REPOSITORY=$former_repository REGISTRY=$former_registry perl -ne '
       ($rest = $_) =~ s{\Q$ENV{REPOSITORY}\E|\Q$ENV{REGISTRY}\E/(charts/)?moorage}{}g;
       next unless $rest =~ m{(ghcr|docker|quay)\.io/[\w./-]*moorage | github\.com/moorage\b | (registry|repository)\.invalid/
@@ -43,7 +43,7 @@ pattern='^(localhost|[a-z0-9-]+(\.[a-z0-9-]+)+)(:[0-9]+)?(/[a-z0-9._-]+)*$'
 
 # One pass, so that a new address which contains a former one is not replaced again.
 # shellcheck disable=SC2016 # The program is perl's.
-git grep -lIzF -e "$former_repository" -e "$former_registry/" -- . ':!deploy/home.sh' |
+git grep -lIzF -e "$former_repository" -e "$former_registry/" -- . ':!deploy/home.sh' ':!*/src/test/*' |
   FORMER_REPOSITORY=$former_repository FORMER_REGISTRY=$former_registry REPOSITORY=$repository REGISTRY=$registry xargs -0 perl -pi -e '
     s{ (\Q$ENV{FORMER_REPOSITORY}\E) (?![\w-])
      | (?<![\w.-]) \Q$ENV{FORMER_REGISTRY}\E (/(?:charts/)?moorage) (?![\w-])
