@@ -22,6 +22,7 @@ if [ -n "${REHEARSAL:-}" ]; then mkdir "$REHEARSAL"; else temporary=$(mktemp -d)
 REHEARSAL=$(cd "${REHEARSAL:-$temporary}" && pwd)
 finish() {
   for server in $servers; do kill "$server" || true; done
+  gpgconf --homedir "$REHEARSAL/gnupg" --kill gpg-agent || true
   if [ -n "$temporary" ]; then rm -rf "$temporary"; fi
 }
 trap finish EXIT
