@@ -143,7 +143,7 @@
               <!-- RocksDB's native library is there, and not in its jar. -->
               <LD_LIBRARY_PATH>/app</LD_LIBRARY_PATH>
             </environment>
-            <!-- Jib cannot declare a health check: github.com/GoogleContainerTools/jib/issues/676. -->
+            <!-- deploy/release/image.py adds the health check, which Jib cannot declare: github.com/GoogleContainerTools/jib/issues/676. -->
             <ports>
               <port>8000</port>
               <port>9000</port>

@@ -3,6 +3,7 @@
     image.py NAME:TAG OUTPUT.tar JIB-ARCHIVE...
 
 The chart needs the digest before any registry has the image. Layers are copied as they are, so they keep their digests.
+Each image gets a health check, which Jib cannot declare.
 The format is https://github.com/opencontainers/image-spec/blob/main/image-layout.md.
 """
 
@@ -16,6 +17,15 @@ from typing import Any
 MEDIA_TYPE = "application/vnd.oci.image."
 # GitHub's registry reads these from the index of an image that has several platforms.
 SHOWN_LABELS = ("description", "licenses", "source", "version")
+SECOND = 10**9
+# Docker reads this field of an OCI image too, and Kubernetes ignores it. Engines before 25 ignore StartInterval.
+HEALTH_CHECK = {
+    "Test": ["CMD", "/usr/local/bin/moorage", "ready"],
+    "Interval": 15 * SECOND,
+    "Timeout": 30 * SECOND,
+    "StartPeriod": 120 * SECOND,
+    "StartInterval": 3 * SECOND,
+}
 
 Json = dict[str, Any]
 
@@ -55,9 +65,10 @@ def add_image(layout: Layout, path: str) -> tuple[Json, Json]:
     """Returns the descriptor of the image's manifest, and the image's labels."""
     with tarfile.open(path) as archive:
         (entry,) = json.loads(read(archive, "manifest.json"))
-        config_bytes = read(archive, entry["Config"])
+        config = json.loads(read(archive, entry["Config"]))
         layers = [layout.add_blob("layer.v1.tar+gzip", read(archive, name)) for name in entry["Layers"]]
-    config = json.loads(config_bytes)
+    config["config"]["Healthcheck"] = HEALTH_CHECK
+    config_bytes = json.dumps(config).encode()
     manifest = layout.add_document("manifest.v1+json", config=layout.add_blob("config.v1+json", config_bytes), layers=layers)
     return {**manifest, "platform": {key: config[key] for key in ("architecture", "os")}}, config["config"]["Labels"]
 
