@@ -56,7 +56,7 @@ export GH_REPO=${repository#https://}
 image=$registry/moorage chart=$registry/charts/moorage
 case $registry/ in localhost[:/]* | 127.0.0.1[:/]*) uses_tls=false plain_http=true ;; *) uses_tls=true plain_http=false ;; esac
 
-manifest() { skopeo inspect --raw "--tls-verify=$uses_tls" "docker://$1"; } # REFERENCE
+manifest() { skopeo inspect --raw "--tls-verify=$uses_tls" "${@:2}" "docker://$1"; } # REFERENCE [SKOPEO-OPTION...]
 has_image() { [ "sha256:$(manifest "$image:$version" 2>/dev/null | sha256)" = "$digest" ]; }
 has_chart() { [ "$(manifest "$chart:$version" 2>/dev/null | jq --raw-output '.layers[0].digest')" = "sha256:$(sha256 <"moorage-$version.tgz")" ]; }
 require_image_and_chart() {
@@ -109,8 +109,11 @@ step_draft() {
 portal() { # PATH CURL-OPTION...
   local path=$1
   shift
-  curl --silent --show-error --fail --max-time 300 --header "@$work/authorization" "$@" \
-    "${CENTRAL_URL:-https://central.sonatype.com}/api/v1/publisher/$path"
+  : >"$work/answer"
+  curl --silent --show-error --fail-with-body --max-time 300 --header "@$work/authorization" --output "$work/answer" "$@" \
+    "${CENTRAL_URL:-https://central.sonatype.com}/api/v1/publisher/$path" ||
+    die "the call ${path%%\?*} of Maven Central has failed. Its answer: $(head -c 2000 "$work/answer")"
+  cat "$work/answer"
 }
 
 # Writes the Java client, laid out as in a Maven repository, with a signature and two checksums of each file.
@@ -150,8 +153,10 @@ step_central() {
   die "Maven Central has not published the deployment $deployment in an hour; repeat this step when it has"
 }
 
+warn() { echo "${GITHUB_ACTIONS:+::warning::}$*"; }
+
 step_tag() {
-  local state next_commit is_latest=false
+  local state next_commit package is_latest=false
   require_image_and_chart
   state=$(release_state)
   if [ -z "$state" ] || ! gh release download "$tag" --pattern SHA256SUMS --output - | cmp -s - SHA256SUMS; then
@@ -161,7 +166,8 @@ step_tag() {
   (cd "$work/source"; commit_next_version)
   next_commit=$(git -C "$work/source" rev-parse HEAD)
   git -C "$home" fetch --quiet --no-tags "$work/source" "refs/tags/$tag" "refs/heads/after-$tag"
-  git -C "$home" push --quiet origin "$(git -C "$work/source" rev-parse "$tag"):refs/tags/$tag"
+  git -C "$home" push --quiet origin "$(git -C "$work/source" rev-parse "$tag"):refs/tags/$tag" ||
+    die "the tag was not pushed. If .github/workflows has changed since $base, a workflow's token may not push it: release $version anew"
   git -C "$home" ls-remote --tags --refs origin 'v[0-9]*' >"$work/tags"
   if [ "$(sed 's|.*/||; /-/d' "$work/tags" | sort -V | tail -n 1)" = "$tag" ]; then is_latest=true; fi
   [ "$state" = published ] || gh release edit "$tag" --tag "$tag" --verify-tag --draft=false "--latest=$is_latest"
@@ -171,8 +177,11 @@ step_tag() {
   if ! git -C "$home" merge-base --is-ancestor "$next_commit" FETCH_HEAD &&
     ! git -C "$home" push --quiet origin "$next_commit:refs/heads/$branch"; then
     git -C "$home" push --quiet origin "$next_commit:refs/heads/after-$tag"
-    echo "${GITHUB_ACTIONS:+::warning::}The branch $branch has moved on or is protected. Merge after-$tag into it, with a merge commit."
+    warn "The branch $branch has moved on or is protected. Merge after-$tag into it, with a merge commit."
   fi
+  for package in "$image" "$chart"; do
+    manifest "$package:$version" --no-creds >/dev/null 2>&1 || warn "Nobody can pull $package without a login. Make the package public."
+  done
   echo "Moorage $version is released: $repository/releases/tag/$tag"
 }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Rehearses a release of the checked-out commit. It publishes to a registry on loopback, a repository in a temporary directory, and
-# stand-ins for gh, cosign and Maven Central. Two steps fail on purpose, and the run is repeated.
+# stand-ins for gh, cosign and Maven Central. Some steps fail on purpose, and the run is repeated.
 #
 #   deploy/rehearse.sh                           a candidate and a release, with stand-ins for what Maven builds
 #   deploy/rehearse.sh --build [MAVEN-OPTION...] a candidate from a real build, without tests unless RELEASE_TESTS names them
@@ -89,12 +89,18 @@ refused "run the step draft" deploy/publish.sh "$version" tag
 equal "tags" "$(in_origin tag)" ""
 chart_digest=sha256:$(manifest charts/moorage "$version" | sha256)
 
-say "the second run fails after it has pushed the tag"
+say "Maven Central refuses the token, and the repository refuses the tag"
+refused "Its answer: <" env CENTRAL_PASSWORD=wrong deploy/publish.sh "$version" central
+ln -s "$(type -P false)" ../origin/hooks/pre-receive
+refused "the tag was not pushed" deploy/publish.sh "$version" draft tag
+rm ../origin/hooks/pre-receive
+
+say "the next run fails after it has pushed the tag"
 echo --draft=false >../fail-at
 refused "HTTP 502" deploy/publish.sh "$version" image chart sign draft central tag
 equal "the release is a draft" "$(is_draft)" true
 
-say "the third run finishes, and a fourth changes nothing"
+say "the next run finishes, and another one changes nothing"
 deploy/publish.sh "$version" image chart sign draft central tag
 refs=$(in_origin show-ref)
 deploy/publish.sh "$version" >/dev/null

@@ -10,7 +10,7 @@ concurrency:
   cancel-in-progress: true
 jobs:
   test:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04 # as for a release
     timeout-minutes: 90
     container:
       # .ci/tools needs Debian and micromamba. The tests mount FUSE and create network namespaces.

@@ -100,8 +100,9 @@ jobs:
       - name: Log in to the registry
         env:
           GH_TOKEN: ${{ github.token }}
-        # skopeo and cosign use Docker's login.
+        # skopeo and cosign use Docker's login. Without the variable, skopeo may fail at a directory that only root can read.
         run: |
+          echo "REGISTRY_AUTH_FILE=$HOME/.docker/config.json" >>"$GITHUB_ENV"
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           helm registry login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
       - run: deploy/publish.sh "$VERSION" image chart sign
@@ -109,13 +110,12 @@ jobs:
         run: |
           echo "name=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/moorage" >>"$GITHUB_OUTPUT"
           grep '^digest=' "$ARTIFACTS/release.properties" >>"$GITHUB_OUTPUT"
+      # Stays out of the registry: GHCR lists attestations and signatures under one tag, where a second writer can drop the first one's entry.
       - name: Attest the provenance of the image
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
           subject-name: ${{ steps.image.outputs.name }}
           subject-digest: ${{ steps.image.outputs.digest }}
-          push-to-registry: true
-          create-storage-record: false
       - name: Attest the provenance of the files
         uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         with:
@@ -186,4 +186,4 @@ jobs:
           GH_TOKEN: ${{ github.token }}
         run: |
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
-          deploy/publish.sh "$VERSION" tag
+          REGISTRY_AUTH_FILE=$HOME/.docker/config.json deploy/publish.sh "$VERSION" tag
