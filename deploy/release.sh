@@ -86,7 +86,11 @@ digest=$("$python" deploy/release/image.py "$image" "$artifacts/moorage-image-$v
 
 say "packing the chart and the manifests"
 "$python" deploy/release/manifests.py "$image@$digest" "$work/manifests" "$artifacts"
-if command -v operator-sdk >/dev/null; then (cd "$work/manifests" && operator-sdk bundle validate "./moorage-olm-$version"); fi
+if command -v operator-sdk >/dev/null; then
+  (cd "$work/manifests" && operator-sdk bundle validate "./moorage-olm-$version")
+else
+  echo "${GITHUB_ACTIONS:+::warning::}The OLM bundle is not validated, because operator-sdk is not on the PATH." >&2
+fi
 
 with_absolute_links '' >"$artifacts/notes.md" <<TEXT
 [Install it](docs/how-to/install.md), or read [what a release promises, and how to upgrade](docs/releases.md).
