@@ -129,7 +129,8 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
             websites.serve(http, head, website.get());
             return;
         }
-        if (mount.isEmpty() && S3Target.bucketInHost(head.host(), domains).isEmpty()) {
+        String bucketInHost = S3Target.bucketInHost(head.host(), domains);
+        if (mount.isEmpty() && bucketInHost.isEmpty()) {
             MinioRoutes.refuseAdministration(head);
             MinioRoutes.refuseOtherClients(http.context(), restPort);
         }
@@ -146,7 +147,7 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
         http.setOperation(route.operation());
         Optional<Principal> ofConsole = InternalRequest.senderOf(http);
         Authentication authentication = route.isSigned() && ofConsole.isEmpty()
-                ? signatures.verify(head, S3Target.bucketInHost(head.host(), domains), http.client())
+                ? signatures.verify(head, bucketInHost, http.client())
                 : new Authentication(ofConsole.orElse(Principal.ANONYMOUS), Payload.UNSIGNED);
         S3Exchange exchange = new S3Exchange(http, options, target, authentication, policies);
         if (ofConsole.isEmpty()) {
