@@ -180,7 +180,7 @@ step_tag() {
     warn "The branch $branch has moved on or is protected. Merge after-$tag into it, with a merge commit."
   fi
   for package in "$image" "$chart"; do
-    manifest "$package:$version" --no-creds >/dev/null 2>&1 || warn "Nobody can pull $package without a login. Make the package public."
+    manifest "$package:$version" --no-creds >/dev/null 2>&1 || warn "An anonymous pull of $package fails. Make the package public."
   done
   echo "Moorage $version is released: $repository/releases/tag/$tag"
 }

@@ -106,7 +106,7 @@ refs=$(in_origin show-ref)
 deploy/publish.sh "$version" >/dev/null
 equal "the repository" "$(in_origin show-ref)" "$refs"
 
-say "what was published"
+say "checking the published artifacts"
 equal "the release is a draft" "$(is_draft)" false
 equal "the tagged commit" "$(in_origin rev-parse "$tag^{commit}")" "$(property "$out/release.properties" commit)"
 equal "the branch" "$(in_origin log -2 --format=%s main | paste -s -d , -)" "Begin $next,Release $version"
