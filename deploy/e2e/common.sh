@@ -3,6 +3,7 @@
 # The tests use the Kubernetes of KUBECONFIG, which needs a default StorageClass and room for ten small pods. They need
 # kubectl, helm and jq.
 #   E2E_IMAGE          image of the operator and the clusters; the machines must have it or be able to pull it (required)
+#   E2E_CHART          absolute path of a packed chart, such as that of a release; the chart of this checkout
 #   E2E_PULL_POLICY    imagePullPolicy of all pods; IfNotPresent
 #   E2E_CLIENT_IMAGE   image with sh, curl, tar and sha256sum; curlimages/curl:8.16.0
 #   E2E_DEFINITIONS    true: replace the custom resource definitions, which all namespaces share, by those of this checkout;
@@ -16,7 +17,8 @@
 # shellcheck shell=bash disable=SC2154
 : "${E2E_IMAGE:?set it to the image to test, such as localhost/moorage:dev}"
 pull=${E2E_PULL_POLICY:-IfNotPresent} client_image=${E2E_CLIENT_IMAGE:-docker.io/curlimages/curl:8.16.0}
-patience=${E2E_PATIENCE:-300} machines=${E2E_MACHINES:-} api_version=moorage.io/v1beta1 chart=$home/charts/moorage disk_gib=2
+patience=${E2E_PATIENCE:-300} machines=${E2E_MACHINES:-} api_version=moorage.io/v1beta1 disk_gib=2
+chart=${E2E_CHART:-$home/charts/moorage}
 id=$(basename "$0" .sh)-$(date +%H%M%S)
 system=$id-system namespace=$id release=moorage
 work=$(mktemp -d)

@@ -4,7 +4,7 @@
 #
 # common.sh says what it needs, and has more settings. This test also needs curl, an aws that knows AWS_ENDPOINT_URL, the local ports 8000
 # and 9000, and the images that the tutorials name. It skips itself if one of their namespaces, or their driver or StorageClass, exists.
-# The blocks run as they are written, but with E2E_IMAGE in place of the image that step 1 builds, and with these settings:
+# The blocks run as they are written, in an empty directory, but with the chart of common.sh and E2E_IMAGE, and with these settings:
 #   E2E_CSI            false: leave out claims.md
 #   E2E_CSI_TOOLS, E2E_KUBELET_DIR   as for csi.sh
 set -euo pipefail
@@ -20,7 +20,7 @@ if [ -n "$taken" ]; then
   trap 'rm -rf "$work"' EXIT
   exit
 fi
-system=moorage-system namespace=storage monitoring=$id-monitoring policies=how-to/run-on-kubernetes.md
+system=moorage-system namespace=storage monitoring=$id-monitoring setup=how-to/run-on-kubernetes.md
 
 finish_tutorials() {
   local code=$?
@@ -41,12 +41,13 @@ trap finish_tutorials EXIT
 export KUBECONFIG=$work/kubeconfig
 unset "${!AWS_@}"
 export AWS_CONFIG_FILE=/dev/null AWS_EC2_METADATA_DISABLED=true
-mkdir "$work/checkout"
-cd "$work/checkout"
-ln -s "$home"/{charts,deploy,docs,README.md} .
+mkdir "$work/empty"
+cd "$work/empty"
 
-substitutions=(-e "s|registry.example.org/moorage|${image%:*}|" -e "s|image.tag=1 |image.tag=${image##*:} |" -e "s|namespace monitoring |namespace $monitoring |")
-settings="image.pullPolicy=$pull,definitions.apply=${E2E_DEFINITIONS:-true},csi.kubeletDirectory=${E2E_KUBELET_DIR:-/var/lib/kubelet}"
+substitutions=(-e "s|oci://[^ ]* --version [^ ]*|$chart|" -e "s|^policies=.*|policies=$home/deploy/network-policies|"
+  -e "s|namespace monitoring |namespace $monitoring |")
+settings="image.repository=${image%:*},image.tag=${image##*:},image.pullPolicy=$pull"
+settings+=",definitions.apply=${E2E_DEFINITIONS:-true},csi.kubeletDirectory=${E2E_KUBELET_DIR:-/var/lib/kubelet}"
 if [ -n "${E2E_CSI_TOOLS:-}" ]; then
   for sidecar in provisioner resizer; do settings+=",csi.sidecars.$sidecar=docker.io/local/csi-$sidecar:e2e"; done
 fi
@@ -62,20 +63,22 @@ kubectl() {
 }
 tutorial() { step "$1: $2"; run_section "tutorial/$1" "$2"; } # PAGE HEADING
 # A section that is added to a tutorial must be added below.
-equal "sections of kubernetes.md" "$(sections tutorial/kubernetes.md | wc -l)" 6
+equal "sections of kubernetes.md" "$(sections tutorial/kubernetes.md | wc -l)" 5
 equal "sections of claims.md" "$(sections tutorial/claims.md | wc -l)" 7
 
 # ------------------------------------------------------------------------------------------------------------------------------
 step "network policies of the operator and of Prometheus"
 kubectl create namespace "$system" >/dev/null
-run_section $policies "The operator's namespace"
+run_section $setup "The operator's namespace"
 command kubectl create namespace "$monitoring" >/dev/null
-run_section $policies "The namespace of Prometheus"
+run_section $setup "The namespace of Prometheus"
 command kubectl create clusterrolebinding "$id" --clusterrole system:monitoring --serviceaccount "$monitoring:default" >/dev/null
 
-tutorial kubernetes.md "2. Install the operator"
+tutorial kubernetes.md "1. Install the operator"
 printed '^ok +operator holds lease'
-run_section $policies "Each namespace with a StorageCluster"
+# Pasted from the chart's notes, a here-document ends only if its last line is not indented.
+printed '^EOF$'
+run_section $setup "Each namespace with a StorageCluster"
 kubectl --namespace "$monitoring" run prometheus --image "$client_image" --image-pull-policy "$pull" --command \
   --overrides '{"spec": {"terminationGracePeriodSeconds": 1}}' -- sleep 3600 >/dev/null
 in_prometheus() { kubectl --namespace "$monitoring" exec prometheus -- sh -c "$1"; }
@@ -84,10 +87,10 @@ scrape() { # COMPONENT of the release
   in_prometheus "curl -ksSf -m 20 -H \"Authorization: Bearer \$(cat /var/run/secrets/kubernetes.io/serviceaccount/token)\" https://$(address_of "$system" "$1"):9091/metrics"
 }
 
-tutorial kubernetes.md "3. Create a cluster, a volume and a user"
-tutorial kubernetes.md "4. Store a file"
-printed '^# Moorage'
-printed ' README.md$'
+tutorial kubernetes.md "2. Create a cluster, a volume and a user"
+tutorial kubernetes.md "3. Store a file"
+printed '^Hello, Moorage$'
+printed ' hello.txt$'
 
 step "Prometheus reaches the metrics, and nothing else"
 kubectl --namespace "$monitoring" wait pod/prometheus --for condition=Ready --timeout "${patience}s" >/dev/null
@@ -103,14 +106,14 @@ else
 fi
 wait_for "$patience" "the operator reaches all nodes" settled 3
 
-substitutions+=(-e 's/namespace shop \(moorage.io\|-f deploy\)/namespace storage \1/')
-run_section $policies "Each namespace with clients of REST or S3"
-tutorial kubernetes.md "5. Give an application S3 access"
-printed ' README.md$'
+substitutions+=(-e 's/namespace shop \(moorage.io\|-f .policies\)/namespace storage \1/')
+run_section $setup "Each namespace with clients of REST or S3"
+tutorial kubernetes.md "4. Give an application S3 access"
+printed ' hello.txt$'
 # Mounts must work without the rules for clients.
 kubectl delete networkpolicy moorage-clients >/dev/null
 kubectl label namespace storage moorage.io/client- >/dev/null
-tutorial kubernetes.md "6. Lose a node"
+tutorial kubernetes.md "5. Lose a node"
 
 if [ "${E2E_CSI:-true}" = true ]; then
   tutorial claims.md "1. Install the CSI driver"
@@ -118,7 +121,7 @@ if [ "${E2E_CSI:-true}" = true ]; then
   printed ' hello.txt$'
   tutorial claims.md "3. Read the file over S3"
   printed '^hello$'
-  printed '^# Moorage'
+  printed '^hello over S3$'
   tutorial claims.md "4. Restart the driver"
   tutorial claims.md "5. Enlarge the claim"
 
@@ -131,7 +134,7 @@ if [ "${E2E_CSI:-true}" = true ]; then
   helm get values moorage --namespace "$system" --output yaml >"$work/values.yaml"
   helm uninstall moorage --namespace "$system" >"$work/uninstall" 2>&1
   grep 'the claim shop/uploads still uses the CSI driver' "$work/uninstall" | sed 's/^/   | /' || die "no warning: $(cat "$work/uninstall")"
-  command helm install moorage charts/moorage --namespace "$system" --values "$work/values.yaml" --set definitions.apply=false --wait >/dev/null
+  command helm install moorage "$chart" --namespace "$system" --values "$work/values.yaml" --set definitions.apply=false --wait >/dev/null
   timeout "$patience" kubectl --namespace shop exec deployment/shop -- sh -c 'echo again >/uploads/again.txt && sync /uploads/again.txt'
   equal "restarts of the pods" "$(kubectl --namespace shop get pods --output 'jsonpath={.items[*].status.containerStatuses[*].restartCount}')" "0 0"
   leads() { kubectl --namespace "$system" get pod "$(kubectl --namespace "$system" get lease moorage --output 'jsonpath={.spec.holderIdentity}')" \

@@ -21,7 +21,9 @@ finish() {
 }
 trap finish EXIT
 
-cd "$home"
+export PATH=$home:$PATH
+mkdir "$work/empty"
+cd "$work/empty"
 mapfile -t headings < <(sections tutorial/laptop.md)
 for heading in "${headings[@]}"; do
   echo "== $heading"
