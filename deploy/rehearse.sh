@@ -121,6 +121,9 @@ equal "the chart's image" "$(helm template "oci://$registry/charts/moorage" --ve
 equal "the image in the one file" "$(images_in <"../releases/$tag/moorage-$version.yaml")" "$registry/moorage:$version@$digest"
 equal "relative links in the notes" "$(grep -o '](.\{8\}' "$out/notes.md" | grep -vF '](https://')" ""
 equal "licences in the wheel" "$(python3 -m zipfile --list "$out"/*.whl | grep -c LICENSE)" 1
+if ! $is_quick; then
+  for jar in "$out"/*.jar; do equal "licences in ${jar##*/}" "$(python3 -m zipfile --list "$jar" | grep -c '^META-INF/LICENSE ')" 1; done
+fi
 (cd "../releases/$tag" && shasum --algorithm 256 --check SHA256SUMS && ls SHA256SUMS.sigstore.json)
 python3 -m zipfile --extract ../central.zip ../central
 equal "files for Maven Central" "$(find ../central/io/moorage/moorage-sdk/"$version" -type f | grep -c .)" 16

@@ -34,6 +34,11 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: .github/prepare-container.sh
+      - name: Install the validator of the OLM bundle
+        run: |
+          micromamba create --yes --quiet --prefix /opt/go --channel conda-forge go-nocgo
+          CGO_ENABLED=0 GOBIN=/usr/local/bin micromamba run --prefix /opt/go \
+            go install -tags containers_image_openpgp github.com/operator-framework/operator-sdk/cmd/operator-sdk@v1.42.0
       - name: Build and test
         run: |
           git config user.name "$GITHUB_ACTOR"
@@ -77,6 +82,7 @@ jobs:
           }
           s3 --upload-file "moorage-sdk-$VERSION.jar"
           s3 | cmp - "moorage-sdk-$VERSION.jar"
+          timeout 120 sh -c 'until [ "$(docker inspect --format "{{.State.Health.Status}}" moorage)" = healthy ]; do sleep 2; done'
 
   publish:
     needs: try-image
