@@ -216,8 +216,8 @@ spec:
     limits: {memory: 768Mi}
   api:
     replicas: 2
-    # Comparisons must read from the storage nodes. The release that serves v1alpha1 here has no cache.
-    $([ "$api_version" = moorage.io/v1alpha1 ] || echo 'cache: {memorySize: 0}')
+    # Comparisons must read from the storage nodes.
+    cache: {memorySize: 0}
     resources:
       requests: {cpu: 20m, memory: 256Mi}
       limits: {memory: 512Mi}

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Upgrades two clusters from the last release to this checkout while a client writes and reads. A broken release comes
-# first: it must stop at the first node of the first cluster, and is rolled back.
+# first: it must stop at the first node of the first cluster, and is rolled back. Then a sound one is rolled back before
+# its last node, as docs/releases.md describes.
 #
 # common.sh says what it needs, and has more settings.
 #   E2E_FORMER_IMAGE   image of the last release (required)
@@ -13,8 +14,19 @@ home=$(cd "$(dirname "$0")/../.." && pwd)
 api_version=moorage.io/v1alpha1
 
 progressing() { get "storagecluster/$1" "{.status.conditions[?(@.type=='Progressing')].message}" | grep "$2"; } # CLUSTER TEXT
-runs_image() { # CLUSTER IMAGE
-  is "$(k get pods --selector "moorage.io/cluster=$1" --output 'jsonpath={range .items[*]}{.spec.containers[0].image}{"\n"}{end}' | sort -u)" "$2"
+images() { # SELECTOR: one line for each pod, without the digest that the chart of a release adds
+  k get pods --selector "$1" --output 'jsonpath={range .items[*]}{.spec.containers[0].image}{"\n"}{end}' | sed 's/@.*//'
+}
+runs_image() { is "$(images "moorage.io/cluster=$1" | sort -u)" "$2"; } # CLUSTER IMAGE
+pause() { k annotate storageclusters --all moorage.io/pause=true >/dev/null; }
+roll_back() {
+  pause
+  helm rollback "$release" --namespace "$system" >/dev/null
+  kubectl rollout status "deployment/$release" --namespace "$system" --timeout "${patience}s" >/dev/null
+  k annotate storageclusters --all moorage.io/pause- >/dev/null
+  wait_for $((2 * patience)) "the first cluster runs the last release" runs_image main "$E2E_FORMER_IMAGE"
+  recovered
+  second_is_untouched
 }
 second_is_untouched() { uids second | diff "$work/second" - >&2 || die "the second cluster was updated too early"; }
 
@@ -38,21 +50,31 @@ uids second >"$work/second"
 step "a broken release stops at the first node of the first cluster"
 during broken-release
 install --set clusterImage="$client_image"
+mover_is_new() { is "$(images moorage.io/cluster=main,app.kubernetes.io/component=mover)" "$image"; }
 broken() { restarts | grep '[1-9]'; }
 wait_for "$patience" "a storage node fails to start" broken
 wait_for 60 "the second cluster waits for the first" progressing second "/main is before"
 more_writes 30
 equal "pods of the first cluster that were left alone" "$(uids | comm -12 - "$work/before" | wc -l)" 2
 second_is_untouched
-equal "the image of the mover" "$(get deployment/main-mover '{.spec.template.spec.containers[0].image}')" "$image"
+wait_for "$patience" "the mover has the image of the operator" mover_is_new
 
 step "roll back"
 during rollback
-helm rollback "$release" --namespace "$system" --wait --timeout "${patience}s" >/dev/null
-k delete deployment main-mover second-mover >/dev/null # see CHANGELOG.md
-wait_for "$patience" "the first cluster runs the last release" runs_image main "$E2E_FORMER_IMAGE"
-recovered
-second_is_untouched
+roll_back
+
+step "upgrade all nodes but the last, and go back"
+during going-back
+install
+two_are_new() { is "$(images app.kubernetes.io/component=storage-node | grep -cxF "$image")" 2; }
+wait_for $((2 * patience)) "two storage nodes have this release" two_are_new
+pause
+for pod in main-node-{0,1,2}; do wait_for "$patience" "$pod runs" runs "$pod"; done
+wait_for "$patience" "the volume has all replicas" volume_complete photos 3
+more_writes 100
+two_are_new || die "the update did not stop"
+roll_back
+verify
 
 step "upgrade; the second cluster waits for its maintenance window"
 during upgrade
