@@ -36,7 +36,8 @@ has_user() { holds "storageuser/$kept" Ready; }
 wait_for 60 "the claim has its user again" has_user
 # It writes what the test puts into the FIFO, and closes the file only when it is killed.
 holds_file='mkfifo /work/fifo && exec dd bs=7 of=/data/unsent <>/work/fifo'
-group=3000 pod open kept 10002 "$holds_file"
+# The next steps read the log of one node plugin.
+on=$machine group=3000 pod open kept 10002 "$holds_file"
 started open
 equal "the file after the Volume is back" "$(in_pod open 'cat /data/private/file')" precious
 k apply --filename - >/dev/null <<<"{apiVersion: $api_version, kind: Snapshot, metadata: {name: monday}, spec: {volumeRef: {name: $kept}}}"
@@ -55,7 +56,7 @@ k delete quota team >/dev/null
 
 step "pods end although their cluster is gone"
 claim lost ReadWriteMany
-pod stuck lost 10001 "$holds_file"
+on=$machine pod stuck lost 10001 "$holds_file"
 started stuck
 lost=$(volume_of lost)
 kubectl label persistentvolume "$lost" "e2e=$id" >/dev/null
@@ -91,7 +92,7 @@ k wait volumes,snapshots.moorage.io,storageusers --all --for condition=Ready --t
 equal "keys, CA and snapshot" "$(identity | sha256sum)" "$before"
 for owned in secret/main-ca secret/client "storageuser/$kept"; do k wait "$owned" --for 'jsonpath={.metadata.ownerReferences[0].uid}' --timeout 60s >/dev/null; done
 # It exits by itself at SIGTERM. The kernel then closes its file, and SIGKILL has no effect any more.
-pod last kept 10002 "mkfifo /work/fifo && trap 'exit 0' TERM && exec >/data/last <>/work/fifo && read -r _ && echo unsent && read -r _"
+on=$machine pod last kept 10002 "mkfifo /work/fifo && trap 'exit 0' TERM && exec >/data/last <>/work/fifo && read -r _ && echo unsent && read -r _"
 started last
 equal "the claim after the restore" "$(in_pod last 'ls /data' | xargs)" "last private unsent"
 wait_for 60 "the daemon has sent the kept bytes" in_pod last 'grep unsent /data/unsent'

@@ -61,13 +61,14 @@ metadata: {name: $1}
 spec: {accessModes: [$2], resources: {requests: {storage: ${size:-1Gi}}}, storageClassName: "${class-$id}", ${3:-}}
 YAML
 }
-pod() { # NAME CLAIM [USER [COMMAND]]: has the claim at /data, and the fsGroup $group
+pod() { # NAME CLAIM [USER [COMMAND]]: has the claim at /data, and the fsGroup $group; runs on the machine $on, if set
   a apply --filename - >/dev/null <<YAML
 apiVersion: v1
 kind: Pod
 metadata: {name: $1, labels: {e2e: app}}
 spec:
   securityContext: {runAsNonRoot: true, runAsUser: ${3:-10001}, fsGroup: ${group:-null}, seccompProfile: {type: RuntimeDefault}}
+  nodeName: "${on:-}"
   restartPolicy: Never
   terminationGracePeriodSeconds: 1
   containers:
