@@ -8,6 +8,7 @@ import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.Clients;
+import io.moorage.console.web.ShellLine;
 import io.moorage.protocol.config.UserText;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.Endpoint;
@@ -106,8 +107,7 @@ public final class Session {
         Path chosen = data;
         if (chosen == null) {
             String variable = variable("MOORAGE_DATA").orElse(System.getProperty(DEFAULT_DATA, ""));
-            chosen =
-                    variable.isEmpty() ? Path.of(System.getProperty("user.home"), ".moorage") : UserText.path(variable);
+            chosen = variable.isEmpty() ? HomeDirectory.of(environment).resolve(".moorage") : UserText.path(variable);
         }
         return chosen.toAbsolutePath().normalize();
     }
@@ -121,7 +121,7 @@ public final class Session {
 
     /** Returns "moorage" with the option that selects the same local cluster, for commands in messages. */
     public String moorage() {
-        return "moorage" + (data == null ? "" : " --data " + data);
+        return data == null ? "moorage" : ShellLine.of("moorage --data", data.toString());
     }
 
     /** Returns the local cluster. @throws Failure if there is none */

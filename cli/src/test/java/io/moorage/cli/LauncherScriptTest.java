@@ -163,6 +163,51 @@ class LauncherScriptTest {
         assertThat(run("status").output()).isEmpty();
     }
 
+    @Test
+    void theJvmStartsWithTheCollectorAndTheHeapThatTheUserHasChosen() throws Exception {
+        useThisJvm("-version");
+        environment.put("MOORAGE_JVM_OPTIONS", "-XX:+UseG1GC");
+        assertSucceeds("serve");
+        environment.remove("MOORAGE_JVM_OPTIONS");
+        for (String variable : List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")) {
+            environment.put(variable, "-XX:+UseParallelGC -Xms300m");
+            assertSucceeds("status");
+            environment.remove(variable);
+        }
+    }
+
+    @Test
+    void fileNamesAreUtf8EvenIfTheLocaleIsNotInstalled() throws Exception {
+        useThisJvm("-XshowSettings:properties -version");
+        environment.put("LANG", "xx_XX.UTF-8");
+        assertThat(run("status").output()).contains("sun.jnu.encoding = UTF-8");
+    }
+
+    @Test
+    void anInstallationWithAColonInItsPathIsRefused() throws Exception {
+        launcher = executable("a:b/moorage", Files.readString(launcher));
+        Files.createFile(root.resolve("a:b/pom.xml"));
+        assertFails("has a colon; move or rename it");
+    }
+
+    /** Lets a real JVM read the launcher's options, and then these instead of the class path. */
+    private void useThisJvm(String options) throws IOException {
+        java("usr/lib/jvm/17", 17, true);
+        script("usr/lib/jvm/17/bin/java", "java='" + System.getProperty("java.home") + "/bin/java'\n" + """
+                is_option=true
+                for word; do
+                  shift
+                  if [ "$word" = -cp ]; then is_option=false; fi
+                  if $is_option; then set -- "$@" "$word"; fi
+                done
+                exec "$java" "$@"\s""" + options);
+    }
+
+    private void assertSucceeds(String command) throws Exception {
+        Result result = run(command);
+        assertThat(result.status()).as(result.output()).isZero();
+    }
+
     private void assertRuns(Path builder, Path runner) throws Exception {
         Result result = run("status");
         assertThat(result.status()).as(result.output()).isZero();

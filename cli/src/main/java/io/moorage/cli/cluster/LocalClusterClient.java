@@ -7,6 +7,7 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.Clients;
+import io.moorage.console.web.ShellLine;
 import io.moorage.crds.Moorage;
 import io.moorage.sdk.ClusterClient;
 import io.moorage.sdk.MoorageApi;
@@ -111,7 +112,8 @@ public final class LocalClusterClient {
             boolean hasEnded = e.exitCode() == ExitCode.UNAVAILABLE
                     && !cluster.isOneProcess()
                     && !cluster.supervisor().isRunning();
-            throw hasEnded ? e.withMessage(SupervisorCheck.describe("moorage --data " + cluster.directory())) : e;
+            String moorage = ShellLine.of("moorage --data", cluster.directory().toString());
+            throw hasEnded ? e.withMessage(SupervisorCheck.describe(moorage)) : e;
         }
     }
 

@@ -3,6 +3,7 @@ package io.moorage.cli.commands;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.HomeDirectory;
 import io.moorage.cli.Session;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.process.JavaCommand;
@@ -173,14 +174,13 @@ public final class MountCommand extends CliCommand {
 
     /** The default depends only on the mount point, so that the same command finds the daemon of one that was killed. */
     static Path stateDirectoryOf(Session session, @Nullable Path stateDirectory, Path target) {
+        String own =
+                "moorage/mounts/" + UUID.nameUUIDFromBytes(target.toString().getBytes(StandardCharsets.UTF_8));
         Path state = stateDirectory != null
                 ? stateDirectory
                 : session.variable("XDG_STATE_HOME")
-                        .map(UserText::path)
-                        .orElse(Path.of(System.getProperty("user.home"), ".local", "state"))
-                        .resolve("moorage/mounts")
-                        .resolve(UUID.nameUUIDFromBytes(target.toString().getBytes(StandardCharsets.UTF_8))
-                                .toString());
+                        .map(home -> UserText.path(home).resolve(own))
+                        .orElseGet(() -> HomeDirectory.of(session.environment()).resolve(".local/state/" + own));
         state = state.toAbsolutePath().normalize();
         if (state.startsWith(target)) {
             throw Failure.usage(

@@ -4,6 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** Builds the command lines of a local cluster's processes, which run on this JDK and class path. */
 public final class JavaCommand {
@@ -29,6 +30,11 @@ public final class JavaCommand {
     /** With fewer cores, the optimizing compilers of five JVMs take their CPU from the requests; see docs/development/design/runtime.md. */
     private static final int MIN_CORES_FOR_C2 = 8;
 
+    private static final String SERIAL_COLLECTOR = "-XX:+UseSerialGC";
+    private static final Pattern ANY_COLLECTOR = Pattern.compile("-XX:\\+Use(Serial|G1|Parallel|Z|Shenandoah)GC");
+    private static final List<String> VARIABLES_OF_EVERY_JVM =
+            List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
+
     private JavaCommand() {}
 
     /** Command line of a storage node or an API server. @param config file that is its only argument */
@@ -38,6 +44,9 @@ public final class JavaCommand {
         command.addAll(forSmallRequests());
         String options = System.getProperty(CHILD_JVM_OPTIONS, System.getenv(JVM_OPTIONS));
         if (options != null && !options.isBlank()) {
+            if (choosesCollector(options)) {
+                command.remove(SERIAL_COLLECTOR);
+            }
             command.addAll(List.of(options.trim().split("\\s+")));
         }
         return program(command, mainClass, config);
@@ -83,7 +92,9 @@ public final class JavaCommand {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         // Several JVMs share a laptop: parallel collectors would compete for its cores.
-        command.add("-XX:+UseSerialGC");
+        if (VARIABLES_OF_EVERY_JVM.stream().noneMatch(name -> choosesCollector(System.getenv(name)))) {
+            command.add(SERIAL_COLLECTOR);
+        }
         if (Runtime.version().feature() >= FIRST_JDK_WITH_NATIVE_ACCESS_CHECK) {
             command.add("--enable-native-access=ALL-UNNAMED");
             command.add("--sun-misc-unsafe-memory-access=allow");
@@ -96,6 +107,11 @@ public final class JavaCommand {
         command.add("-Xlog:all=error,cds*=off"
                 + (Runtime.version().feature() >= FIRST_JDK_WITH_AOT_LOG ? ",aot*=off" : "") + ":stderr");
         return command;
+    }
+
+    /** A JVM does not start with two collectors. */
+    private static boolean choosesCollector(String options) {
+        return options != null && ANY_COLLECTOR.matcher(options).find();
     }
 
     private static List<String> jvm(ManagedProcess process, ClassArchive archive, int heapMiB) {

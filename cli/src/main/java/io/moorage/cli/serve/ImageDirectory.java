@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.LoggerFactory;
@@ -49,7 +50,14 @@ public final class ImageDirectory {
 
     /** Whether a directory ends with its container. */
     static boolean isNoVolume(Path directory) throws IOException {
-        return Files.getAttribute(directory, "unix:dev").equals(Files.getAttribute(Path.of("/"), "unix:dev"));
+        return isNoVolume(directory.toRealPath(), KernelMounts.all());
+    }
+
+    /** Devices do not tell: without an overlay, the root file system and a volume may be on the same one. */
+    static boolean isNoVolume(Path directory, List<KernelMounts.Mounted> mounts) {
+        return mounts.stream()
+                .map(KernelMounts.Mounted::path)
+                .noneMatch(path -> !path.equals("/") && (directory + "/").startsWith(path + "/"));
     }
 
     static void record(Path directory) {
