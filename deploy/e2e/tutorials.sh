@@ -82,7 +82,10 @@ run_section $setup "Each namespace with a StorageCluster"
 kubectl --namespace "$monitoring" run prometheus --image "$client_image" --image-pull-policy "$pull" --command \
   --overrides '{"spec": {"terminationGracePeriodSeconds": 1}}' -- sleep 3600 >/dev/null
 in_prometheus() { kubectl --namespace "$monitoring" exec prometheus -- sh -c "$1"; }
-address_of() { kubectl get pods --namespace "$1" --selector "app.kubernetes.io/component=$2" --output 'jsonpath={.items[0].status.podIP}'; } # NAMESPACE COMPONENT
+address_of() { # NAMESPACE COMPONENT, on the machine $on if that is set
+  kubectl get pods --namespace "$1" --selector "app.kubernetes.io/component=$2" --field-selector "${on:+spec.nodeName=$on}" \
+    --output 'jsonpath={.items[0].status.podIP}'
+}
 scrape() { # COMPONENT of the release
   in_prometheus "curl -ksSf -m 20 -H \"Authorization: Bearer \$(cat /var/run/secrets/kubernetes.io/serviceaccount/token)\" https://$(address_of "$system" "$1"):9091/metrics"
 }
@@ -126,7 +129,8 @@ if [ "${E2E_CSI:-true}" = true ]; then
   tutorial claims.md "5. Enlarge the claim"
 
   step "the mount daemon serves metrics, to Prometheus alone"
-  has_metrics() { scrape csi-daemon >"$work/metrics" && grep "^moorage_mount_lease_remaining_seconds{.*volume=\"$bucket" "$work/metrics"; }
+  machine=$(kubectl --namespace shop get pods --output 'jsonpath={.items[0].spec.nodeName}')
+  has_metrics() { on=$machine scrape csi-daemon >"$work/metrics" && grep "^moorage_mount_lease_remaining_seconds{.*volume=\"$bucket" "$work/metrics"; }
   wait_for 60 "the daemon has metrics of the claim" has_metrics
   equal "the status without a token" "$(in_prometheus "curl -ks -o /dev/null -w '%{http_code}' https://$(address_of "$system" csi-daemon):9091/metrics")" 401
 
