@@ -132,7 +132,7 @@ if [ "${E2E_CSI:-true}" = true ]; then
   machine=$(kubectl --namespace shop get pods --output 'jsonpath={.items[0].spec.nodeName}')
   has_metrics() { on=$machine scrape csi-daemon >"$work/metrics" && grep "^moorage_mount_lease_remaining_seconds{.*volume=\"$bucket" "$work/metrics"; }
   wait_for 60 "the daemon has metrics of the claim" has_metrics
-  equal "the status without a token" "$(in_prometheus "curl -ks -o /dev/null -w '%{http_code}' https://$(address_of "$system" csi-daemon):9091/metrics")" 401
+  equal "the status without a token" "$(in_prometheus "curl -ks -o /dev/null -w '%{http_code}' https://$(on=$machine address_of "$system" csi-daemon):9091/metrics")" 401
 
   step "helm uninstall warns of the claim, and a new installation keeps its mounts"
   helm get values moorage --namespace "$system" --output yaml >"$work/values.yaml"
