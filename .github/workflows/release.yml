@@ -82,7 +82,7 @@ jobs:
           }
           s3 --upload-file "moorage-sdk-$VERSION.jar"
           s3 | cmp - "moorage-sdk-$VERSION.jar"
-          timeout 120 sh -c 'until [ "$(docker inspect --format "{{.State.Health.Status}}" moorage)" = healthy ]; do sleep 2; done'
+          timeout 120 sh -c 'until docker inspect --format "{{.State.Health.Status}}" moorage | grep -x healthy; do sleep 2; done'
 
   publish:
     needs: try-image
