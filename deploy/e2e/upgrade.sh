@@ -50,14 +50,13 @@ uids second >"$work/second"
 step "a broken release stops at the first node of the first cluster"
 during broken-release
 install --set clusterImage="$client_image"
-mover_is_new() { is "$(images moorage.io/cluster=main,app.kubernetes.io/component=mover)" "$image"; }
 broken() { restarts | grep '[1-9]'; }
 wait_for "$patience" "a storage node fails to start" broken
 wait_for 60 "the second cluster waits for the first" progressing second "/main is before"
 more_writes 30
 equal "pods of the first cluster that were left alone" "$(uids | comm -12 - "$work/before" | wc -l)" 2
 second_is_untouched
-wait_for "$patience" "the mover has the image of the operator" mover_is_new
+equal "the image of the mover" "$(get deployment/main-mover '{.spec.template.spec.containers[0].image}' | sed 's/@.*//')" "$image"
 
 step "roll back"
 during rollback
