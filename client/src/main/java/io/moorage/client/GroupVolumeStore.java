@@ -390,8 +390,8 @@ record GroupVolumeStore(
 
     @Override
     public UnreadableEntries unreadable(String startAfter) {
-        directory.refresh();
-        return new UnreadableSearch(volume, calls, extents, directory.recentSnapshot(), List.of()).after(startAfter);
+        return new UnreadableSearch(volume, calls, extents, directory.presentSnapshot(), channels::clusterKeys)
+                .after(startAfter);
     }
 
     @Override

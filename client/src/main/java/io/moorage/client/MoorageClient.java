@@ -76,6 +76,8 @@ public final class MoorageClient implements AutoCloseable {
         this.writer = new ContentWriter(channels, directory, calls, pins, maxUploads);
         this.joiner = new ExtentJoiner(writer);
         this.changes = new ChangeCalls(channels, directory);
+        channels.coldTier()
+                .onLoss((volume, extent) -> extents.noteColdLosses(volume.group(), List.of(extent), List.of()));
     }
 
     /** Returns the entries of a volume as files. */

@@ -9,6 +9,7 @@ import io.moorage.client.VolumeStore.UnreadableEntries;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.ReplicaHealth;
+import io.moorage.client.form.ClusterKeys;
 import io.moorage.client.rpc.CallFailure;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
@@ -25,20 +26,38 @@ import io.moorage.protocol.v1.ListIncompleteResponse;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.ListVolumesResponse;
 import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Finds entries that cannot be read now, because the nodes that answer have no good copy, or too few shards, of one of their extents. One
- * replica of the home group lists the entries with extents that it lacks or that are in other groups. The members of these groups are then
- * asked for each extent. Current files come first, then the other records. For one page; not thread-safe.
+ * The one list of unreadable files. It has the entries that cannot be read now, for any of these reasons:
+ *
+ * <ul>
+ *   <li>The nodes that answer have no good copy, or too few shards, of an extent.
+ *   <li>No replica can read the bytes of a small file from its state.
+ *   <li>A cold store is known to have lost an object.
+ *   <li>The cluster lacks the key that wraps the key of an extent.
+ * </ul>
+ *
+ * <p>One replica of the home group lists the entries with extents that it lacks or cannot judge, and those who can judge are then asked.
+ * Current files come first, then the other records. For one page; not thread-safe.
  */
 @NullMarked
 public final class UnreadableSearch {
@@ -54,17 +73,28 @@ public final class UnreadableSearch {
     private final GroupCalls calls;
     private final ExtentCalls extents;
     private final ClusterSnapshot cluster;
-    private final List<Extent> lostCold;
+    private final Supplier<ClusterKeys> keys;
+    private final Set<Extent> lostCold = new HashSet<>();
     private final Set<String> silent = new TreeSet<>();
+    private boolean asksDataGroups = true;
 
-    /** @param lostCold places of extents that cold stores are known to lack */
     public UnreadableSearch(
-            VolumeRef volume, GroupCalls calls, ExtentCalls extents, ClusterSnapshot cluster, List<Extent> lostCold) {
+            VolumeRef volume,
+            GroupCalls calls,
+            ExtentCalls extents,
+            ClusterSnapshot cluster,
+            Supplier<ClusterKeys> keys) {
         this.volume = volume;
         this.calls = calls;
         this.extents = extents;
         this.cluster = cluster;
-        this.lostCold = lostCold;
+        this.keys = keys;
+    }
+
+    /** Saves asking the data groups about each extent, for a caller that knows that they have all. */
+    public UnreadableSearch withoutDataGroups() {
+        asksDataGroups = false;
+        return this;
     }
 
     /**
@@ -75,40 +105,102 @@ public final class UnreadableSearch {
      */
     public UnreadableEntries after(String startAfter) {
         ListIncompleteRequest.Builder request = request();
-        ListIncompleteResponse.Builder found = ListIncompleteResponse.newBuilder();
+        List<KeptEntry> unreadable = new ArrayList<>();
+        String next = "";
         if (!startAfter.startsWith(KEPT)) {
-            found.mergeFrom(list(request.setStartAfter(startAfter).build()));
+            next = search(request.setStartAfter(startAfter).build(), unreadable).getNext();
         }
-        String next = found.getNext();
+        List<Entry> current = unreadable.stream()
+                .map(KeptEntry::getEntry)
+                .sorted(Comparator.comparing(Entry::getKeyBytes, ByteString.unsignedLexicographicalComparator()))
+                .toList();
+        List<KeptEntry> kept = new ArrayList<>();
         boolean hasSkippedKept = false;
         if (next.isEmpty()) {
-            found.mergeFrom(list(request.setStartAfter("")
-                            .setKeptAfter(position(startAfter))
-                            .build())
-                    .toBuilder()
-                    .clearEntries()
-                    .build());
+            ListIncompleteResponse found = search(
+                    request.setStartAfter("").setKeptAfter(position(startAfter)).build(), kept);
             hasSkippedKept = !found.hasNextKept();
             next = found.getNextKept().isEmpty()
                     ? ""
                     : KEPT + BaseEncoding.base64Url().encode(found.getNextKept().toByteArray());
         }
-        Predicate<Extent> isLost = findLost(Stream.concat(
-                found.getEntriesList().stream(), found.getKeptList().stream().map(KeptEntry::getEntry)));
-        return new UnreadableEntries(
-                found.getEntriesList().stream()
-                        .map(entry -> withOnly(isLost, entry))
-                        .filter(entry -> entry.getExtentsCount() > 0)
-                        .toList(),
-                found.getKeptList().stream()
-                        .map(kept -> kept.toBuilder()
-                                .setEntry(withOnly(isLost, kept.getEntry()))
-                                .build())
-                        .filter(kept -> kept.getEntry().getExtentsCount() > 0)
-                        .toList(),
-                next,
-                List.copyOf(silent),
-                hasSkippedKept);
+        return new UnreadableEntries(current, kept, next, List.copyOf(silent), hasSkippedKept);
+    }
+
+    /** Adds the unreadable entries of one answer, each with only its lost extents, and returns that answer. */
+    private ListIncompleteResponse search(ListIncompleteRequest request, List<KeptEntry> unreadable) {
+        Deque<Member> members = new ArrayDeque<>(homeMembers());
+        ListIncompleteResponse found = list(request, members);
+        List<KeptEntry> candidates = candidates(request, found);
+        Predicate<Extent> isLost = findLost(candidates.stream().map(KeptEntry::getEntry));
+        Set<Extent> lostInline = inlineExtents(candidates);
+        members.forEach(other -> removeReadable(lostInline, other, request, found));
+        Map<KeptEntry, Entry> byName = new LinkedHashMap<>();
+        candidates.forEach(each -> addLost(
+                byName, each, extent -> extent.getInline() ? lostInline.contains(extent) : isLost.test(extent)));
+        found.getWrappedList().forEach(each -> addLost(byName, each, this::lacksKey));
+        byName.forEach(
+                (name, entry) -> unreadable.add(name.toBuilder().setEntry(entry).build()));
+        return found;
+    }
+
+    private static List<KeptEntry> candidates(ListIncompleteRequest request, ListIncompleteResponse found) {
+        return request.hasKeptAfter()
+                ? found.getKeptList()
+                : found.getEntriesList().stream()
+                        .map(entry -> KeptEntry.newBuilder().setEntry(entry).build())
+                        .toList();
+    }
+
+    private static Set<Extent> inlineExtents(List<KeptEntry> entries) {
+        return entries.stream()
+                .flatMap(each -> each.getEntry().getExtentsList().stream())
+                .filter(Extent::getInline)
+                .collect(Collectors.toCollection(HashSet::new));
+    }
+
+    /** Each replica has its own copy of small files. Another one's pages may end elsewhere, so it is asked until it has covered the first. */
+    private void removeReadable(
+            Set<Extent> lostInline, Member other, ListIncompleteRequest request, ListIncompleteResponse first) {
+        if (lostInline.isEmpty()) {
+            return;
+        }
+        ByteString end = request.hasKeptAfter() ? first.getNextKept() : first.getNextBytes();
+        ListIncompleteRequest.Builder rest = request.toBuilder().clearLost().clearWithWrappedKeys();
+        Set<Extent> lostThere = new HashSet<>();
+        ByteString reached;
+        try {
+            do {
+                ListIncompleteResponse page = extents.listIncomplete(other, rest.build());
+                lostThere.addAll(inlineExtents(candidates(request, page)));
+                reached = request.hasKeptAfter() ? page.getNextKept() : page.getNextBytes();
+                rest = request.hasKeptAfter() ? rest.setKeptAfter(reached) : rest.setStartAfterBytes(reached);
+            } while (!reached.isEmpty()
+                    && (end.isEmpty()
+                            || ByteString.unsignedLexicographicalComparator().compare(reached, end) < 0));
+            lostInline.retainAll(lostThere);
+        } catch (MoorageException e) {
+            silent.add(other.getNodeId());
+        }
+    }
+
+    private boolean lacksKey(Extent extent) {
+        try {
+            keys.get().unwrap(extent);
+            return false;
+        } catch (MoorageException e) {
+            return true;
+        }
+    }
+
+    private static void addLost(Map<KeptEntry, Entry> byName, KeptEntry found, Predicate<Extent> isLost) {
+        Entry lost = withOnly(isLost, found.getEntry());
+        if (lost.getExtentsCount() > 0) {
+            KeptEntry name = found.toBuilder()
+                    .setEntry(Entry.newBuilder().setKey(lost.getKey()).setVersion(lost.getVersion()))
+                    .build();
+            byName.merge(name, lost, (one, other) -> one.getExtentsCount() < other.getExtentsCount() ? other : one);
+        }
     }
 
     private static ByteString position(String startAfter) {
@@ -121,7 +213,7 @@ public final class UnreadableSearch {
         return ByteString.copyFrom(BaseEncoding.base64Url().decode(text));
     }
 
-    /** Names all groups with extents of the volume or its lenders, so that the answer has every entry that needs one of them. */
+    /** Names the places that may have lost extents of the volume or its lenders, so that the answer has every entry that needs one of them. */
     private ListIncompleteRequest.Builder request() {
         ListVolumesResponse state = calls.listVolumes(
                 volume.group(),
@@ -134,30 +226,43 @@ public final class UnreadableSearch {
                 .setGroupId(cluster.current(volume.group()).toBytes())
                 .setVolumeId(volume.id())
                 .setMinVersion(state.getAppliedVersion())
-                .addAllLost(lostCold);
+                .setWithWrappedKeys(true);
         for (Volume owner : new Lenders(state.getVolumesList()).withLenders(volume.id())) {
-            ColdPlaces.inGroups(owner)
-                    .forEach(placement -> request.addLostBuilder()
-                            .setGroupId(placement.getGroupId())
-                            .setOwnerId(owner.getOwnerId()));
+            Set<ByteString> places = new LinkedHashSet<>();
+            if (asksDataGroups) {
+                ColdPlaces.inGroups(owner).forEach(placement -> places.add(placement.getGroupId()));
+            }
+            for (StoredExtent lost : home().map(group -> extents.coldLosses(group, owner.getId()))
+                    .orElse(Set.of())) {
+                places.add(lost.getPlace().getGroupId());
+                lostCold.add(ExtentCalls.id(lost.getPlace()));
+            }
+            places.forEach(place -> request.addLostBuilder().setGroupId(place).setOwnerId(owner.getOwnerId()));
         }
         return request;
     }
 
-    /** Asks the replica that has applied most, and the others only if that fails. */
-    private ListIncompleteResponse list(ListIncompleteRequest request) {
-        Optional<GroupSnapshot> home = cluster.group(GroupId.of(request.getGroupId()));
-        List<Member> members = home.stream()
+    private Optional<GroupSnapshot> home() {
+        return cluster.group(cluster.current(volume.group()));
+    }
+
+    /** Returns the members that answer, beginning with the one that has applied most. */
+    private List<Member> homeMembers() {
+        return home().stream()
                 .flatMap(group -> group.members().stream()
                         .filter(member -> group.is(ReplicaHealth.VOTING, member.getNodeId()))
                         .sorted(Comparator.comparingLong(member ->
                                 group.lag(group.replica(member.getNodeId()).orElseThrow()))))
                 .toList();
+    }
+
+    /** Takes members from the queue until one has answered. */
+    private ListIncompleteResponse list(ListIncompleteRequest request, Deque<Member> members) {
         MoorageException failure = new MoorageException(
                 ErrorCode.ERROR_CODE_UNAVAILABLE, "no replica of group " + volume.group() + " answers");
-        for (Member member : members) {
+        while (!members.isEmpty()) {
             try {
-                return extents.listIncomplete(member, request);
+                return extents.listIncomplete(members.remove(), request);
             } catch (MoorageException e) {
                 if (!CallFailure.isTransient(e.code())) {
                     throw e;
@@ -172,13 +277,15 @@ public final class UnreadableSearch {
         SetMultimap<Holder, Extent> asked = LinkedHashMultimap.create();
         candidates
                 .flatMap(entry -> entry.getExtentsList().stream())
-                .filter(extent -> !ColdPlaces.isCold(extent))
+                .filter(extent -> !ColdPlaces.isCold(extent) && !extent.getInline())
                 .forEach(extent -> asked.put(holderOf(extent), ExtentCalls.id(extent)));
         SetMultimap<Holder, Extent> lost = LinkedHashMultimap.create();
         asked.asMap()
                 .forEach((holder, ids) ->
                         Iterables.partition(ids, MAX_ASKED).forEach(part -> lost.putAll(holder, lostIn(holder, part))));
-        return extent -> ColdPlaces.isCold(extent) || lost.containsEntry(holderOf(extent), ExtentCalls.id(extent));
+        return extent -> ColdPlaces.isCold(extent)
+                ? lostCold.contains(ExtentCalls.id(extent))
+                : lost.containsEntry(holderOf(extent), ExtentCalls.id(extent));
     }
 
     private Holder holderOf(Extent located) {

@@ -11,6 +11,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.Members;
+import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.protocol.ColdPlaces;
@@ -26,6 +27,8 @@ import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
+import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
@@ -34,22 +37,26 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.LoggerFactory;
 
 /**
- * One step of reading all extents of a volume on the storage nodes. Each member reads its own copy or shard, so no byte crosses the network.
+ * One step of reading all extents of a volume. Each member reads its own copy or shard, so no byte crosses the network.
  * A node reports a damaged one as missing and repairs it, and a {@link VolumeCheck} then names the files that are beyond repair. Extents in
- * cold stores are left out.
+ * cold stores are downloaded, and their home group learns which of them are lost.
  *
  * @param bytes stored bytes of the extents that were read
  * @param badCopies copies and shards that were damaged or missing
  * @param unverified extents that lack a good copy, or enough shards, unless a skipped member has them
- * @param skipped members that have not read their part, and why; one sentence each
+ * @param skipped members and cold stores that could not be asked, and why; one sentence each
  * @param next where the next step starts; "" after the last one
  */
 @NullMarked
 public record ContentCheck(long bytes, long badCopies, long unverified, List<String> skipped, String next) {
     private static final int STEP_EXTENTS = 500;
     private static final long STEP_BYTES = 128L << 20;
+
+    /** Each takes at least one round trip to an object store. */
+    private static final int STEP_COLD_EXTENTS = 50;
 
     /** An index in {@link #sources}, and the id of the last extent that was read. */
     private static final Pattern POSITION = Pattern.compile("(\\d{1,6})(?:-([0-9a-f]{16})([0-9a-f]{16}))?");
@@ -90,10 +97,13 @@ public record ContentCheck(long bytes, long badCopies, long unverified, List<Str
         ListMultimap<Holder, Extent> batches = ArrayListMultimap.create();
         long bytes = 0;
         int taken = 0;
-        for (; taken < page.getExtentsCount() && bytes < STEP_BYTES; taken++) {
+        List<Extent> cold = new ArrayList<>();
+        for (; taken < page.getExtentsCount() && bytes < STEP_BYTES && cold.size() < STEP_COLD_EXTENTS; taken++) {
             StoredExtent extent = page.getExtents(taken);
-            if (!ColdPlaces.isCold(extent.getPlace())) {
-                bytes += extent.getExtent().getStoredLength();
+            bytes += extent.getExtent().getStoredLength();
+            if (ColdPlaces.isCold(extent.getPlace())) {
+                cold.add(Places.located(extent));
+            } else {
                 batches.put(holderOf(extent, ref.group(), volume), ExtentCalls.id(Places.located(extent)));
             }
         }
@@ -103,7 +113,7 @@ public record ContentCheck(long bytes, long badCopies, long unverified, List<Str
             next = String.format(Locale.ROOT, "%d-%016x%016x", index, last.getIdHigh(), last.getIdLow());
         }
         Set<String> skipped = new TreeSet<>();
-        long badCopies = 0;
+        long badCopies = cold.isEmpty() ? 0 : readCold(client, ref.group(), cold, skipped);
         long unverified = 0;
         for (Holder holder : batches.keySet()) {
             Counts counts = read(client, holder, batches.get(holder), skipped);
@@ -111,6 +121,31 @@ public record ContentCheck(long bytes, long badCopies, long unverified, List<Str
             unverified += counts.unverified();
         }
         return new ContentCheck(bytes, badCopies, unverified, List.copyOf(skipped), next);
+    }
+
+    /** Returns how many of the extents are lost. */
+    private static int readCold(MoorageClient client, GroupId home, List<Extent> extents, Set<String> skipped) {
+        List<Extent> lost = new ArrayList<>();
+        List<Extent> intact = new ArrayList<>();
+        try {
+            for (Extent extent : extents) {
+                (client.coldTier().objects(extent.getGroupId()).isIntact(extent) ? intact : lost).add(extent);
+            }
+        } catch (IOException e) {
+            LoggerFactory.getLogger(ContentCheck.class).warn("cannot read cold data: {}", e.toString());
+            skipped.add("a cold store fails; the API server's log has the cause");
+        }
+        client.extents().noteColdLosses(home, lost, intact);
+        return lost.size();
+    }
+
+    /** Whether a node answers, and says that its replica does not work. Its copies are then known to be missing, and not unchecked. */
+    static boolean reportsNoReplica(GroupDirectory directory, GroupId group, Member member) {
+        ClusterSnapshot now = directory.presentSnapshot();
+        return now.node(member.getNodeId()).isPresent()
+                && now.group(now.current(group))
+                        .filter(found -> found.is(ReplicaHealth.VOTING, member.getNodeId()))
+                        .isEmpty();
     }
 
     /** An unfinished clone may use all extents of its lenders. */
@@ -146,6 +181,7 @@ public record ContentCheck(long bytes, long badCopies, long unverified, List<Str
         }
         Multiset<Extent> bad = HashMultiset.create();
         int readers = 0;
+        long ofStoppedReplicas = 0;
         for (Member member : members) {
             String node = "node " + Members.nameOf(member.getNodeId());
             if (cluster.group(id).isPresent()
@@ -162,13 +198,17 @@ public record ContentCheck(long bytes, long badCopies, long unverified, List<Str
                     skipped.add(node + " runs an earlier release");
                 }
             } catch (MoorageException e) {
-                skipped.add(e.getMessage());
+                if (reportsNoReplica(client.directory(), id, member)) {
+                    ofStoppedReplicas += extents.size();
+                } else {
+                    skipped.add(e.getMessage());
+                }
             }
         }
         int spare = readers - ErasureCode.of(id).map(ErasureCode::data).orElse(1);
         boolean haveAllRead = readers > 0 && readers == members.size();
         return new Counts(
-                bad.size(),
+                bad.size() + ofStoppedReplicas,
                 haveAllRead
                         ? 0
                         : extents.stream()

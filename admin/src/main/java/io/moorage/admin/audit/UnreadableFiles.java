@@ -5,7 +5,6 @@ import io.moorage.client.UnreadableSearch;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore.UnreadableEntries;
 import io.moorage.client.cluster.ClusterSnapshot;
-import io.moorage.protocol.v1.Extent;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -23,20 +22,21 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record UnreadableFiles(List<String> keys, List<String> elsewhere, Set<String> silent, boolean hasSkippedKept) {
-    static final UnreadableFiles NONE = new UnreadableFiles(List.of(), List.of(), Set.of(), false);
 
     private static final int MAX_NAMED = 100;
 
-    /** @param lostCold places of extents that cold stores lack */
+    /** @param areGroupsWhole whether the data groups are known to have all extents of the volume */
     static UnreadableFiles search(
-            MoorageClient client, ClusterSnapshot cluster, VolumeRef volume, List<Extent> lostCold) {
+            MoorageClient client, ClusterSnapshot cluster, VolumeRef volume, boolean areGroupsWhole) {
         List<String> keys = new ArrayList<>();
         Set<String> elsewhere = new LinkedHashSet<>();
         Set<String> silent = new TreeSet<>();
         UnreadableEntries page;
         String after = "";
         do {
-            page = new UnreadableSearch(volume, client.calls(), client.extents(), cluster, lostCold).after(after);
+            UnreadableSearch search =
+                    new UnreadableSearch(volume, client.calls(), client.extents(), cluster, client::clusterKeys);
+            page = (areGroupsWhole ? search.withoutDataGroups() : search).after(after);
             page.entries().forEach(entry -> keys.add(entry.getKey()));
             page.kept()
                     .forEach(kept -> elsewhere.add(kept.getEntry().getKey() + " cannot be read in " + kept.getWhere()));

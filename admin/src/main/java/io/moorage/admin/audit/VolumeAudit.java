@@ -57,6 +57,7 @@ public final class VolumeAudit {
     private static final int STEP_EXTENTS = 50_000;
     private static final int MAX_ORPHANS = 10_000;
     private static final int MAX_UNMENDED = 100;
+    private static final int MAX_NOTED = 10_000;
 
     /**
      * What an audit has found.
@@ -82,6 +83,10 @@ public final class VolumeAudit {
     private final boolean mends;
     private final List<Extent> unmended = new ArrayList<>();
     private final List<Extent> orphans = new ArrayList<>();
+
+    /** Extents that this step has found missing in cold stores. */
+    private final List<Extent> lostCold = new ArrayList<>();
+
     private long referenced;
     private long lost;
     private long leftOver;
@@ -171,6 +176,8 @@ public final class VolumeAudit {
         for (Map.Entry<Long, List<StoredExtent>> same : byHighHalf.entrySet()) {
             compare(same.getValue(), copies.removeAll(same.getKey()), unused);
         }
+        Lists.partition(lostCold, MAX_NOTED).forEach(part -> client.extents().noteColdLosses(home, part, List.of()));
+        lostCold.clear();
         unused.addAll(copies.values());
         release(unused.stream().filter(this::isOld).toList());
         return ++digits < 1 << (4 * depth)
@@ -295,6 +302,9 @@ public final class VolumeAudit {
     }
 
     private void noteUnmended(Extent place) {
+        if (ColdPlaces.isCold(place)) {
+            lostCold.add(place);
+        }
         if (unmended.size() < MAX_UNMENDED) {
             unmended.add(place);
         }

@@ -17,7 +17,6 @@ import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.CheckReferencesResponse;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
-import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.Member;
@@ -29,6 +28,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -41,6 +41,7 @@ import java.util.stream.Stream;
  * @param unreadableKeys the first 100 current files with bytes that no node can provide now
  * @param unreadableElsewhere the same of earlier states, noncurrent versions and uploads; one sentence each, which begins with the key
  * @param unchecked what could not be checked, and why; one sentence each
+ * @param unasked nodes with data of the volume that could not be asked; one sentence each
  */
 public record VolumeCheck(
         CheckReferencesResponse references,
@@ -49,14 +50,15 @@ public record VolumeCheck(
         List<String> coldFaults,
         List<String> unreadableKeys,
         List<String> unreadableElsewhere,
-        List<String> unchecked) {
+        List<String> unchecked,
+        List<String> unasked) {
     private static final Duration DESCRIBE_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration REPAIR_TIME = Duration.ofSeconds(10);
     private static final Duration REPAIR_POLL = Duration.ofMillis(250);
 
     /** Returns all findings but the {@link #unreadableKeys} and the differences in {@link #extents}. */
     public List<String> faults() {
-        return Stream.of(references.getFaultsList(), coldFaults, unreadableElsewhere, unchecked)
+        return Stream.of(references.getFaultsList(), coldFaults, unreadableElsewhere, unchecked, unasked)
                 .<String>flatMap(List::stream)
                 .toList();
     }
@@ -81,7 +83,7 @@ public record VolumeCheck(
         ExtentAudit audit = new ExtentAudit(client, ExtentAudit.DEFAULT_GRACE, repair);
         long coldExtents = 0;
         List<String> coldFaults = new ArrayList<>();
-        List<Extent> lostCold = new ArrayList<>();
+        Set<String> unasked = new TreeSet<>();
         List<Volume> volumes = calls.listVolumes(
                         volume.group(),
                         ListVolumesRequest.newBuilder(),
@@ -89,8 +91,14 @@ public record VolumeCheck(
                 .getVolumesList();
         // A follower must have caught up with that read.
         CheckReferencesResponse references =
-                checkReferences(volume, extents, directory, cluster, calls.seen(volume.group()));
+                checkReferences(volume, extents, directory, cluster, calls.seen(volume.group()), unasked);
         for (Volume owner : new Lenders(volumes).withLenders(volume.id())) {
+            Stream.concat(Stream.of(cluster.current(volume.group())), cluster.dataGroups(owner))
+                    .flatMap(id -> cluster.group(id).stream())
+                    .flatMap(group -> group.memberIds().stream())
+                    .filter(id -> cluster.node(id).isEmpty())
+                    .forEach(id -> unasked.add(
+                            "node " + Members.nameOf(id) + " does not answer, so its copies were not checked"));
             for (ExtentPlacement store : ColdPlaces.inColdStores(owner)) {
                 coldExtents += store.getExtents();
                 try {
@@ -99,13 +107,7 @@ public record VolumeCheck(
                             .unmended()
                             .stream()
                             .filter(ColdPlaces::isCold)
-                            .forEach(place -> {
-                                coldFaults.add(VolumeAudit.describeLoss(place));
-                                lostCold.add(ExtentCalls.id(place).toBuilder()
-                                        .setGroupId(place.getGroupId())
-                                        .setOwnerId(place.getOwnerId())
-                                        .build());
-                            });
+                            .forEach(place -> coldFaults.add(VolumeAudit.describeLoss(place)));
                 } catch (IOException e) {
                     coldFaults.add("its cold store cannot be checked: " + Reasons.of(e));
                 }
@@ -121,18 +123,18 @@ public record VolumeCheck(
         }
         // A replica is ready only if it has all extents of its group, and the audit has shown that the groups hold all
         // of the volume.
-        boolean hasAllData =
-                unchecked.isEmpty() && findings.lost() == 0 && lostCold.isEmpty() && isAtFullStrength(cluster);
-        UnreadableFiles unreadable =
-                hasAllData ? UnreadableFiles.NONE : UnreadableFiles.search(client, cluster, volume, lostCold);
-        if (!unreadable.isEmpty() && isRepairing(cluster)) {
+        boolean areGroupsWhole = unchecked.isEmpty() && findings.lost() == 0 && isAtFullStrength(cluster);
+        // The checks above may have made the nodes aware of damage.
+        ClusterSnapshot checked = new ClusterSnapshot(client.admin().describe(DESCRIBE_TIMEOUT));
+        UnreadableFiles unreadable = UnreadableFiles.search(client, checked, volume, areGroupsWhole);
+        if (!unreadable.isEmpty() && isRepairing(checked)) {
             // Copies that are damaged in different places give a good one.
-            unreadable = UnreadableFiles.search(client, awaitRepairs(client), volume, lostCold);
+            unreadable = UnreadableFiles.search(client, awaitRepairs(client), volume, areGroupsWhole);
         }
         if (unreadable.isCutShort()) {
             unchecked.add("there may be more files that cannot be read; `moorage volume unreadable` lists all");
         }
-        if (unreadable.hasSkippedKept()) {
+        if (unreadable.hasSkippedKept() && !areGroupsWhole) {
             unchecked.add("only current files were searched for lost bytes; finish the upgrade of the storage nodes");
         }
         if (!unreadable.isEmpty() && !unreadable.silent().isEmpty()) {
@@ -140,7 +142,14 @@ public record VolumeCheck(
                     + String.join(", ", unreadable.silent()));
         }
         return new VolumeCheck(
-                references, findings, coldExtents, coldFaults, unreadable.keys(), unreadable.elsewhere(), unchecked);
+                references,
+                findings,
+                coldExtents,
+                coldFaults,
+                unreadable.keys(),
+                unreadable.elsewhere(),
+                unchecked,
+                List.copyOf(unasked));
     }
 
     /** Whether a replica has not tried yet to fetch all extents that it lacks. */
@@ -171,7 +180,12 @@ public record VolumeCheck(
 
     /** Asks all members, because the disk of each has its own copy of the small files. Returns the counts of one, and the faults of all. */
     private static CheckReferencesResponse checkReferences(
-            VolumeRef volume, ExtentCalls extents, GroupDirectory directory, ClusterSnapshot cluster, long minVersion) {
+            VolumeRef volume,
+            ExtentCalls extents,
+            GroupDirectory directory,
+            ClusterSnapshot cluster,
+            long minVersion,
+            Set<String> unasked) {
         Optional<GroupDirectory.Route> route = directory.route(volume.group());
         List<Member> members = route.map(GroupDirectory.Route::members).orElse(List.of()).stream()
                 .sorted((one, other) -> Boolean.compare(isLeader(route.get(), one), isLeader(route.get(), other)))
@@ -193,6 +207,11 @@ public record VolumeCheck(
                 }
             } catch (MoorageException e) {
                 last = e;
+                if (cluster.node(member.getNodeId()).isPresent()
+                        && !ContentCheck.reportsNoReplica(directory, volume.group(), member)) {
+                    unasked.add("the records of node " + Members.nameOf(member.getNodeId()) + " were not checked: "
+                            + e.getMessage());
+                }
             }
         }
         if (counts == null) {

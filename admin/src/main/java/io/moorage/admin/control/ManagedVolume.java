@@ -113,7 +113,8 @@ public record ManagedVolume(
      *
      * @param replicas how many there should be; 0 = as many as there are members
      */
-    public static ManagedVolume of(Volume volume, GroupId groupId, int replicas, ClusterSnapshot cluster) {
+    public static ManagedVolume of(Volume volume, GroupId groupId, int replicas, ClusterSnapshot whole) {
+        ClusterSnapshot cluster = whole.forVolume(groupId, volume);
         Optional<GroupSnapshot> group = cluster.group(groupId);
         List<ReplicaStatus> statuses = group.stream()
                 .flatMap(found -> found.members().stream().map(member -> status(member, found)))

@@ -8,6 +8,7 @@ import io.moorage.protocol.ByteSize;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.CheckReport;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -22,7 +23,8 @@ import picocli.CommandLine.Parameters;
             "Checks a volume while it is in use: its entries, the reference counts of their data, and the data that each group"
                     + " of storage nodes stores for it.",
             "",
-            "First the storage nodes read all copies and shards of its contents, as fast as one disk allows. It then names the first"
+            "First the storage nodes read all copies and shards of its contents, as fast as one disk allows, and the API"
+                    + " server downloads what is in cold stores. It then names the first"
                     + " 100 files that cannot be read, also in snapshots, history, noncurrent versions and uploads;"
                     + " `moorage volume unreadable` lists all. Ends with status 4 if something is wrong, or could not be checked."
         })
@@ -72,7 +74,7 @@ public final class FsckCommand extends CliCommand {
             throw Failure.of(
                     ExitCode.CONFLICT,
                     "volume " + volume
-                            + " has files that cannot be read; bring back the disks of its storage nodes, or restore the files from a backup");
+                            + " has files that cannot be read; bring back the missing disks, cold objects or keys, or restore the files from a backup");
         }
         boolean isMended = repair && result.faults().isEmpty();
         if (lost + leftOver > 0 && !isMended || !result.faults().isEmpty()) {
@@ -81,7 +83,7 @@ public final class FsckCommand extends CliCommand {
                     "volume " + volume
                             + (result.faults().isEmpty()
                                     ? " has differences"
-                                    : " has faults; see \"Find lost files\" in the manual")
+                                    : " has faults, or was not checked completely; see \"Find lost files\" in the manual")
                             + (repair || lost + leftOver == 0
                                     ? ""
                                     : "; `moorage fsck --repair " + volume + "` repairs those between groups"));
@@ -136,11 +138,13 @@ public final class FsckCommand extends CliCommand {
             session.warn(Units.count(badCopies, "copy or shard is", "copies or shards are")
                     + " damaged or missing; the nodes repair what they can");
         }
-        skipped.forEach(why -> session.warn("not all copies were read: " + why));
-        return unverified == 0
-                ? List.of()
-                : List.of(Units.count(unverified, "extent is", "extents are")
-                        + " not known to be readable, because too few nodes have read them; try again, or use --quick");
+        List<String> faults = new ArrayList<>();
+        skipped.forEach(why -> faults.add("not all copies were read: " + why));
+        if (unverified > 0) {
+            faults.add(Units.count(unverified, "extent is", "extents are")
+                    + " not known to be readable, because too few nodes have read them; try again, or use --quick");
+        }
+        return faults;
     }
 
     private void report(long extents, String problem) {

@@ -355,11 +355,10 @@ public final class VolumeCommands extends CliCommand.Group {
     @Command(
             name = "unreadable",
             description = {
-                "Lists files with bytes that no replica can provide, for example after a majority was lost.",
+                "Lists the files that cannot be read, because their bytes or their key are missing or damaged.",
                 "",
-                "It checks all files of the volume, but does not read them: bytes count as readable if a replica has"
-                        + " them"
-                        + " and has not found them damaged."
+                "It checks all files of the volume, but does not read them: damage counts once a read, a scrub or"
+                        + " `moorage fsck` has found it."
             })
     static final class Unreadable extends CliCommand {
         @Parameters(paramLabel = "NAME", description = "name of the volume")

@@ -34,6 +34,7 @@ import java.util.stream.Stream;
 public final class ClusterSnapshot {
     private final List<NodeReport> nodes;
     private final Map<String, Duration> silentFor;
+    private final boolean namesHitVolumes;
     private final Map<String, NodeReport> answering = new TreeMap<>();
     private final Map<GroupId, GroupId> successors = new HashMap<>();
     private final Map<GroupId, GroupSnapshot> groups = new TreeMap<>(Comparator.comparing(GroupId::toString));
@@ -47,6 +48,9 @@ public final class ClusterSnapshot {
     public ClusterSnapshot(List<NodeReport> nodes, Map<String, Duration> silentFor) {
         this.nodes = List.copyOf(nodes);
         this.silentFor = Map.copyOf(silentFor);
+        this.namesHitVolumes = nodes.stream()
+                .flatMap(node -> node.replicas().stream())
+                .anyMatch(replica -> replica.getUnavailableOwnersCount() > 0);
         Map<GroupId, Map<String, ReplicaInfo>> replicas = new HashMap<>();
         for (NodeReport node : nodes) {
             node.info().ifPresent(info -> {
@@ -194,19 +198,23 @@ public final class ClusterSnapshot {
 
     /** Explains that files of a volume may be unreadable now, and how to find them; see {@link GroupSnapshot#possibleLoss}. */
     public Optional<String> possibleLoss(GroupId home, Volume volume) {
-        boolean hasExtents = volume.getUsage().getExtents() + volume.getBorrowedExtents() > 0 || volume.hasCopying();
-        return Stream.concat(hasExtents ? Stream.of(current(home)) : Stream.empty(), dataGroups(volume))
-                .flatMap(id -> group(id)
-                        .map(GroupSnapshot::possibleLoss)
-                        .orElse(Optional.of("no storage node that answers has group " + id))
-                        .stream())
-                .findFirst()
+        return new VolumeLosses(current(home), volume)
+                .explain(this)
                 .map(why -> "files may be unreadable: " + why + "; `moorage fsck "
                         + volume.getSpec().getName() + "` names those of this volume");
     }
 
+    /** Returns this snapshot as it concerns one volume: a replica that has lost only files of other volumes is complete in it. */
+    public ClusterSnapshot forVolume(GroupId home, Volume volume) {
+        if (!namesHitVolumes) {
+            return this;
+        }
+        VolumeLosses losses = new VolumeLosses(current(home), volume);
+        return new ClusterSnapshot(nodes.stream().map(losses::withoutOthers).toList(), silentFor);
+    }
+
     /** Returns the groups other than its home group that store extents of a volume, or of its lenders. */
-    Stream<GroupId> dataGroups(Volume volume) {
+    public Stream<GroupId> dataGroups(Volume volume) {
         return Stream.concat(
                         ColdPlaces.inGroups(volume).stream().map(ExtentPlacement::getGroupId),
                         volume.getLenderGroupsList().stream())

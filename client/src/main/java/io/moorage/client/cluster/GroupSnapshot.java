@@ -314,6 +314,15 @@ public final class GroupSnapshot {
                 : Optional.of("group " + id + " has at most " + slots + " complete shards, and reads need " + needed);
     }
 
+    /** Returns the members that know of extents of a volume that a cold store has lost. */
+    public List<Member> membersWithColdLoss(long volume) {
+        return members().stream()
+                .filter(member -> replica(member.getNodeId())
+                        .filter(replica -> replica.getColdLossVolumesList().contains(volume))
+                        .isPresent())
+                .toList();
+    }
+
     /** A node with a full disk tries no download, so it never learns whether its missing extents can be fetched. */
     private boolean mayHaveAll(String nodeId) {
         return memberIds().contains(nodeId)

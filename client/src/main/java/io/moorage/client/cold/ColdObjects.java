@@ -49,6 +49,15 @@ public final class ColdObjects {
     private static final HexFormat HEX = HexFormat.of();
     private static final Pattern NAME = Pattern.compile("/([0-9a-f]{16})([0-9a-f]{16})/[0-9a-f]+$");
 
+    /** The store has answered, but not with the bytes that were written. */
+    private static final class DamagedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        DamagedException(String message) {
+            super(message);
+        }
+    }
+
     private final ObjectStore store;
 
     public ColdObjects(ObjectStore store) {
@@ -96,7 +105,7 @@ public final class ColdObjects {
             if (position + length + Integer.BYTES > bytes.length
                     || ByteBuffer.wrap(bytes).getInt(position + length)
                             != checksum(extent, at, bytes, position, length)) {
-                throw new IOException(
+                throw new DamagedException(
                         name + " in " + store + " is damaged; restore the object there, or the file from a backup");
             }
             System.arraycopy(bytes, position, bytes, at - first, length);
@@ -128,7 +137,30 @@ public final class ColdObjects {
             crc.update(read(extent, at, extent.getStoredLength()).asReadOnlyByteBuffer());
         }
         if ((int) crc.getValue() != extent.getCrc32C()) {
-            throw new IOException(directory(extent) + " in " + store + " does not have the checksum of its extent");
+            throw new DamagedException(
+                    directory(extent) + " in " + store + " does not have the checksum of its extent");
+        }
+    }
+
+    /** Reads a whole extent. Returns false if an object is missing or damaged, and throws if the store fails. */
+    public boolean isIntact(Extent extent) throws IOException {
+        try {
+            verify(extent);
+            return true;
+        } catch (IOException e) {
+            if (isLoss(extent, e)) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    /** Whether a read has failed because an object is missing or damaged, rather than because the store fails. */
+    boolean isLoss(Extent extent, IOException failure) {
+        try {
+            return failure instanceof DamagedException || !exists(extent);
+        } catch (IOException e) {
+            return false;
         }
     }
 

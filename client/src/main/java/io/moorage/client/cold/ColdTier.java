@@ -52,6 +52,8 @@ public final class ColdTier implements AutoCloseable {
 
     private volatile BiConsumer<VolumeRef, List<Extent>> readListener = (volume, extents) -> {};
 
+    private volatile BiConsumer<VolumeRef, Extent> lossListener = (volume, extent) -> {};
+
     public ColdTier() {
         requests.allowCoreThreadTimeOut(true);
     }
@@ -70,6 +72,11 @@ public final class ColdTier implements AutoCloseable {
         readListener = listener;
     }
 
+    /** Sets the receiver of extents that a read has found missing or damaged. It runs before that read fails. */
+    public void onLoss(BiConsumer<VolumeRef, Extent> listener) {
+        lossListener = listener;
+    }
+
     /** Reports that extents were read, in either tier. */
     public void noteRead(VolumeRef volume, List<Extent> extents) {
         readListener.accept(volume, extents);
@@ -81,10 +88,10 @@ public final class ColdTier implements AutoCloseable {
      * @throws MoorageException UNAVAILABLE if the store does not deliver good bytes; SLOW_DOWN
      * @throws IOException only if {@code out} throws it
      */
-    public void transfer(Extent range, OutputStream out) throws IOException {
+    public void transfer(VolumeRef volume, Extent range, OutputStream out) throws IOException {
         int end = range.getOffset() + range.getLength();
         for (int at = range.getOffset(); at < end; ) {
-            ByteString bytes = request(range, at, end);
+            ByteString bytes = request(volume, range, at, end);
             bytes.newInput().transferTo(out);
             at += bytes.size();
         }
@@ -94,16 +101,27 @@ public final class ColdTier implements AutoCloseable {
      * Reads the first cold byte of ranges that begin on the storage nodes. If the store is away, a download thus fails while its status can
      * still say why.
      */
-    public void checkReachable(List<Extent> ranges) throws IOException {
+    public void checkReachable(VolumeRef volume, List<Extent> ranges) throws IOException {
         Optional<Extent> cold = ranges.stream().filter(ColdPlaces::isCold).findFirst();
         if (cold.isPresent() && !ColdPlaces.isCold(ranges.get(0))) {
-            transfer(cold.get().toBuilder().setOffset(0).setLength(1).build(), OutputStream.nullOutputStream());
+            transfer(volume, cold.get().toBuilder().setOffset(0).setLength(1).build(), OutputStream.nullOutputStream());
         }
     }
 
-    private ByteString request(Extent extent, int from, int to) {
-        FutureTask<ByteString> request =
-                new FutureTask<>(() -> objects(extent.getGroupId()).read(extent, from, to));
+    private ByteString read(VolumeRef volume, Extent extent, int from, int to) throws IOException {
+        ColdObjects objects = objects(extent.getGroupId());
+        try {
+            return objects.read(extent, from, to);
+        } catch (IOException e) {
+            if (!Thread.currentThread().isInterrupted() && objects.isLoss(extent, e)) {
+                lossListener.accept(volume, extent);
+            }
+            throw e;
+        }
+    }
+
+    private ByteString request(VolumeRef volume, Extent extent, int from, int to) {
+        FutureTask<ByteString> request = new FutureTask<>(() -> read(volume, extent, from, to));
         try {
             requests.execute(request);
             return request.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);

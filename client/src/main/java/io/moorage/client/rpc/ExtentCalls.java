@@ -1,6 +1,7 @@
 package io.moorage.client.rpc;
 
 import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Lists;
 import com.google.common.collect.Multiset;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
@@ -21,6 +22,8 @@ import io.moorage.protocol.v1.ExtentServiceGrpc;
 import io.moorage.protocol.v1.ExtentServiceGrpc.ExtentServiceFutureStub;
 import io.moorage.protocol.v1.FindMissingRequest;
 import io.moorage.protocol.v1.FindMissingResponse;
+import io.moorage.protocol.v1.ListColdLossesRequest;
+import io.moorage.protocol.v1.ListColdLossesResponse;
 import io.moorage.protocol.v1.ListDoubtfulRequest;
 import io.moorage.protocol.v1.ListDoubtfulResponse;
 import io.moorage.protocol.v1.ListExtentsRequest;
@@ -32,6 +35,7 @@ import io.moorage.protocol.v1.ListReleasesRequest;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.MoveExtents;
 import io.moorage.protocol.v1.MovedExtent;
+import io.moorage.protocol.v1.NoteColdLossesRequest;
 import io.moorage.protocol.v1.PendingRelease;
 import io.moorage.protocol.v1.PlanTiersRequest;
 import io.moorage.protocol.v1.PlanTiersResponse;
@@ -40,12 +44,15 @@ import io.moorage.protocol.v1.ResolveDoubtfulRequest;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
 import java.time.Duration;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads which extents a group refers to, holds, and lacks, by moorage.v1.ExtentService. Nothing is retried. Thread-safe; calls block
@@ -53,6 +60,7 @@ import java.util.stream.Stream;
  */
 public final class ExtentCalls {
     private static final long TIMEOUT_SECONDS = 30;
+    private static final long NOTE_TIMEOUT_SECONDS = 5;
     private static final int SHARD_PAGE = 5000;
     /** Enough for some hundred million entries. */
     private static final long CHECK_TIMEOUT_SECONDS = 3600;
@@ -133,6 +141,48 @@ public final class ExtentCalls {
     /** Tells a member which of its {@link #doubtful} extents are in use. */
     public void resolveDoubtful(Member member, ResolveDoubtfulRequest answers) {
         call(member, TIMEOUT_SECONDS, stub -> stub.resolveDoubtful(answers));
+    }
+
+    /**
+     * Tells the members of a home group which extents a cold store has lost, and which it has whole. Members that do not answer are left
+     * out: the loss counts as long as one member knows it, and the mover reads lost extents again.
+     */
+    public void noteColdLosses(GroupId home, List<Extent> lost, List<Extent> intact) {
+        GroupId group = directory.current(home);
+        NoteColdLossesRequest request = NoteColdLossesRequest.newBuilder()
+                .setGroupId(group.toBytes())
+                .addAllLost(Lists.transform(lost, ExtentCalls::ownedId))
+                .addAllIntact(Lists.transform(intact, ExtentCalls::ownedId))
+                .build();
+        for (Member member :
+                directory.route(group).map(GroupDirectory.Route::members).orElse(List.of())) {
+            try {
+                call(member, NOTE_TIMEOUT_SECONDS, stub -> stub.noteColdLosses(request));
+            } catch (MoorageException e) {
+                LoggerFactory.getLogger(ExtentCalls.class).debug("cannot report on cold extents: {}", e.getMessage());
+            }
+        }
+    }
+
+    private static Extent ownedId(Extent place) {
+        return id(place).toBuilder().setOwnerId(place.getOwnerId()).build();
+    }
+
+    /** Returns the lost cold extents of a volume, from all members that know of any. */
+    public Set<StoredExtent> coldLosses(GroupSnapshot home, long volume) {
+        Set<StoredExtent> lost = new LinkedHashSet<>();
+        for (Member member : home.membersWithColdLoss(volume)) {
+            ListColdLossesRequest.Builder request = ListColdLossesRequest.newBuilder()
+                    .setGroupId(home.id().toBytes())
+                    .setVolumeId(volume);
+            ListColdLossesResponse page;
+            do {
+                page = call(member, TIMEOUT_SECONDS, stub -> stub.listColdLosses(request.build()));
+                lost.addAll(page.getExtentsList());
+                request.setAfter(page.getNext());
+            } while (page.hasNext());
+        }
+        return lost;
     }
 
     /** Compares references and counts of a volume in the state of a member. */

@@ -124,6 +124,11 @@ public final class GroupDirectory {
         }
     }
 
+    /** Asks all nodes now. A recent snapshot may be older than the damage that a read has just found. */
+    public ClusterSnapshot presentSnapshot() {
+        return new ClusterSnapshot(admin.describe(DESCRIBE_TIMEOUT));
+    }
+
     /**
      * Updates the leaders, unless that was done less than 200 ms ago. Does not wait for single nodes that hang, as a
      * former leader may.

@@ -60,7 +60,7 @@ public final class StoredReader implements ExtentDecoder.Source {
 
     @Override
     public void read(List<Extent> ranges, OutputStream out) throws IOException {
-        channels.coldTier().checkReachable(ranges);
+        channels.coldTier().checkReachable(volume, ranges);
         readExtents(new ExtentRanges(ranges), out);
     }
 
@@ -73,9 +73,11 @@ public final class StoredReader implements ExtentDecoder.Source {
             return;
         }
         ColdTier cold = channels.coldTier();
-        cold.checkReachable(ranges.stream()
-                .filter(range -> !ColdPlaces.isCold(range) || !cache.hasStartOf(volume, range))
-                .toList());
+        cold.checkReachable(
+                volume,
+                ranges.stream()
+                        .filter(range -> !ColdPlaces.isCold(range) || !cache.hasStartOf(volume, range))
+                        .toList());
         // Hits count as reads, or the most popular extents would be offloaded.
         cache.read(
                 volume,
@@ -172,7 +174,7 @@ public final class StoredReader implements ExtentDecoder.Source {
         int pieces = takeMorePieces(rest, PIECES_PER_COLD_READ);
         try {
             Extent range = rest.nextAligned(pieces * ReadBudget.PIECE_BYTES);
-            channels.coldTier().transfer(range, out);
+            channels.coldTier().transfer(volume, range, out);
             channels.coldTier().noteRead(volume, List.of(range));
         } finally {
             channels.readBudget().release(pieces - 1);

@@ -77,6 +77,13 @@ public final class ColdWork implements SurveyJob.Finder {
             if (isTiered || wasRecovered(home)) {
                 found.keep(audit);
             }
+            if (!present.snapshot()
+                    .group(home)
+                    .orElseThrow()
+                    .membersWithColdLoss(volume.getId())
+                    .isEmpty()) {
+                found.keep(new ColdRecheckJob(cluster, this, home, volume));
+            }
         });
         wishes.keySet().stream()
                 .filter(id -> !Objects.equals(wishes.get(id), formerWishes.get(id)))

@@ -150,14 +150,14 @@ record VolumeAssessment(
         List<Explanation> all = new ArrayList<>();
         VolumeCoding.refusal(resource, cluster).ifPresent(all::add);
         VolumeEncryption.problem(resource, cluster, group, volume).ifPresent(all::add);
-        group.cluster().problemOfData(volume).ifPresent(problem -> all.add(new Explanation("DataNotReady", problem)));
+        GroupVolumes own = group.forVolume(volume);
+        own.cluster().problemOfData(volume).ifPresent(problem -> all.add(new Explanation("DataNotReady", problem)));
         int desired = desiredMembers(cluster, group);
         otherNumberOfReplicas(resource, cluster, group, volume).ifPresent(all::add);
-        if (group.readyMembers() < desired
-                || group.readyMembers() < group.members().size()) {
+        if (own.readyMembers() < desired || own.readyMembers() < group.members().size()) {
             all.add(new Explanation(
                     "ReplicasNotReady",
-                    describeMembers(group, Math.max(desired, group.members().size()))));
+                    describeMembers(own, Math.max(desired, group.members().size()))));
         }
         TierPolicies.findProblem(resource, cluster, volume).ifPresent(all::add);
         VolumeRules.problem(volume.getSpec(), group.group().description().getStoreFormat())

@@ -125,6 +125,12 @@ public final class VolumeCatalog {
             return group.id();
         }
 
+        /** Returns the health of the group as it concerns one volume; see {@link ClusterSnapshot#forVolume}. */
+        GroupVolumes forVolume(Volume volume) {
+            ClusterSnapshot own = cluster.forVolume(id(), volume);
+            return new GroupVolumes(own, own.group(id()).orElse(group), Optional.of(List.of(volume)));
+        }
+
         /** The cluster when the group was queried. */
         ClusterSnapshot cluster() {
             return cluster;

@@ -44,11 +44,21 @@ final class DamagedExtents {
         }
     }
 
-    synchronized void add(ExtentKey key) {
-        if (keys.size() < MAX_EXTENTS && keys.add(key)) {
+    void add(ExtentKey key) {
+        addAll(List.of(key));
+    }
+
+    synchronized void addAll(Collection<ExtentKey> found) {
+        long position = (long) keys.size() * KEY_BYTES;
+        List<ExtentKey> added = found.stream()
+                .distinct()
+                .filter(key -> !keys.contains(key))
+                .limit(Math.max(0, MAX_EXTENTS - keys.size()))
+                .toList();
+        if (keys.addAll(added)) {
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
                 // By position, so that a torn record is overwritten.
-                channel.write(encode(List.of(key)), (keys.size() - 1L) * KEY_BYTES);
+                channel.write(encode(added), position);
                 channel.force(false);
             } catch (IOException e) {
                 warnOfWrite(e);

@@ -158,6 +158,11 @@ final class ExtentReconciler implements DownloadPool.Queue {
         return missing.unavailable();
     }
 
+    /** Returns the volumes of the missing extents; empty unless all of them are known. */
+    Optional<Set<Long>> missingOwners() {
+        return isAudited() && !missing.hasOverflown() ? Optional.of(missing.overdueOwners()) : Optional.empty();
+    }
+
     String describeMissing() {
         return missing.describe();
     }

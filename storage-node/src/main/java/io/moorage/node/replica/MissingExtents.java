@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -203,6 +204,11 @@ final class MissingExtents {
         return downloads.values().stream()
                 .filter(item -> item.state == State.UNAVAILABLE)
                 .count();
+    }
+
+    /** Returns the volumes of the {@link #overdue} extents, except those that did not fit. */
+    synchronized Set<Long> overdueOwners() {
+        return overdueDownloads().map(item -> item.download.extent().volumeId()).collect(Collectors.toSet());
     }
 
     /** Explains the {@link #overdue} extents in a clause. */

@@ -63,6 +63,7 @@ public final class Replica {
     private final ReplicaData data;
     private final StateDirectory stateDirectory;
     private final StateDamage stateDamage;
+    private final LostColdExtents lostCold;
     private final LogCipher logCipher;
     private final PeerDownloads peers;
     private final ExtentReconciler reconciler;
@@ -92,6 +93,7 @@ public final class Replica {
         this.resources = resources;
         this.stateDirectory = data.stateDirectory();
         this.stateDamage = new StateDamage(directory.resolve("damaged-state"));
+        this.lostCold = new LostColdExtents(directory.resolve("lost-cold-extents"));
         this.logCipher = new LogCipher(resources.keys(), group);
         this.peers = new PeerDownloads(group, members, resources.peers());
         this.reconciler = new ExtentReconciler(
@@ -464,6 +466,18 @@ public final class Replica {
     /** Those of the {@link #missingExtents} that are in use, and that the other members could not deliver. */
     public long unavailableExtents() {
         return reconciler.unavailable() + (stateDamage.isKnown() ? 1 : 0);
+    }
+
+    /** Returns the only volumes for which a replica with {@link #unavailableExtents} is incomplete; none if any volume may be affected. */
+    public Set<Long> unavailableOwners() {
+        if (unavailableExtents() == 0 || lifecycle.state() != State.SERVING || stateDamage.isKnown()) {
+            return Set.of();
+        }
+        return reconciler.missingOwners().orElse(Set.of());
+    }
+
+    public LostColdExtents lostCold() {
+        return lostCold;
     }
 
     /** Bytes that the replica has to store for its {@link #missingExtents}. */

@@ -44,6 +44,8 @@ public final class CallerRoles implements ServerInterceptor {
             allow(ExtentServiceGrpc.getPlanTiersMethod(), CLIENTS),
             allow(ExtentServiceGrpc.getListOwnersMethod(), CLIENTS),
             allow(ExtentServiceGrpc.getCheckReferencesMethod(), CLIENTS),
+            allow(ExtentServiceGrpc.getNoteColdLossesMethod(), CLIENTS),
+            allow(ExtentServiceGrpc.getListColdLossesMethod(), CLIENTS),
             allow(ExtentServiceGrpc.getListDoubtfulMethod(), ADMINISTRATORS),
             allow(ExtentServiceGrpc.getResolveDoubtfulMethod(), ADMINISTRATORS),
             allow(NodeServiceGrpc.getDescribeMethod(), ALL),

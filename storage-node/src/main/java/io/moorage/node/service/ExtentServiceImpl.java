@@ -27,6 +27,8 @@ import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentServiceGrpc;
 import io.moorage.protocol.v1.FindMissingRequest;
 import io.moorage.protocol.v1.FindMissingResponse;
+import io.moorage.protocol.v1.ListColdLossesRequest;
+import io.moorage.protocol.v1.ListColdLossesResponse;
 import io.moorage.protocol.v1.ListDoubtfulRequest;
 import io.moorage.protocol.v1.ListDoubtfulResponse;
 import io.moorage.protocol.v1.ListExtentsRequest;
@@ -37,6 +39,8 @@ import io.moorage.protocol.v1.ListOwnersRequest;
 import io.moorage.protocol.v1.ListOwnersResponse;
 import io.moorage.protocol.v1.ListReleasesRequest;
 import io.moorage.protocol.v1.ListReleasesResponse;
+import io.moorage.protocol.v1.NoteColdLossesRequest;
+import io.moorage.protocol.v1.NoteColdLossesResponse;
 import io.moorage.protocol.v1.PlanTiersRequest;
 import io.moorage.protocol.v1.PlanTiersResponse;
 import io.moorage.protocol.v1.ReadExtentsRequest;
@@ -295,6 +299,24 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
             request.getUsedList().forEach(extent -> replica.resolveDoubt(keyOf(extent), true));
             request.getUnusedList().forEach(extent -> replica.resolveDoubt(keyOf(extent), false));
             return ResolveDoubtfulResponse.getDefaultInstance();
+        });
+    }
+
+    @Override
+    public void noteColdLosses(NoteColdLossesRequest request, StreamObserver<NoteColdLossesResponse> observer) {
+        GrpcCalls.answer(executor, observer, () -> {
+            raft.replica(GrpcCalls.groupId(request.getGroupId())).lostCold().note(request);
+            return NoteColdLossesResponse.getDefaultInstance();
+        });
+    }
+
+    @Override
+    public void listColdLosses(ListColdLossesRequest request, StreamObserver<ListColdLossesResponse> observer) {
+        GrpcCalls.answer(executor, observer, () -> {
+            Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
+            try (Replica.Reading reading = replica.readNow()) {
+                return replica.lostCold().list(reading.view(), request);
+            }
         });
     }
 

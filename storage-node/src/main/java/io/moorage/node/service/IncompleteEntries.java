@@ -2,6 +2,7 @@ package io.moorage.node.service;
 
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.replica.Replica;
+import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.KeptEntry;
@@ -9,6 +10,7 @@ import io.moorage.protocol.v1.ListIncompleteRequest;
 import io.moorage.protocol.v1.ListIncompleteResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
@@ -43,11 +45,8 @@ final class IncompleteEntries {
                 found.setNextKept(
                         reading.view().keptEntries(request.getVolumeId()).visit(request.getKeptAfter(), this::add));
             } else {
-                found.setNext(reading.view()
-                        .forEachEntry(
-                                request.getVolumeId(),
-                                request.getStartAfter(),
-                                entry -> add(entry, found::addEntries)));
+                found.setNext(
+                        reading.view().forEachEntry(request.getVolumeId(), request.getStartAfter(), this::addCurrent));
             }
             return found.build();
         } catch (UncheckedIOException e) {
@@ -55,7 +54,29 @@ final class IncompleteEntries {
         }
     }
 
+    private boolean addCurrent(Entry entry) {
+        addWrapped(entry, "");
+        return add(entry, found::addEntries);
+    }
+
+    private void addWrapped(Entry entry, String where) {
+        List<Extent> wrapped = entry.getExtentsList().stream()
+                .filter(ExtentForms::hasWrappedKey)
+                .toList();
+        if (request.getWithWrappedKeys() && !wrapped.isEmpty()) {
+            Entry built = Entry.newBuilder()
+                    .setKey(entry.getKey())
+                    .setVersion(entry.getVersion())
+                    .setSize(entry.getSize())
+                    .addAllExtents(wrapped)
+                    .build();
+            found.addWrappedBuilder().setWhere(where).setEntry(built);
+            bytes += built.getSerializedSize();
+        }
+    }
+
     private boolean add(KeptEntry kept) {
+        addWrapped(kept.getEntry(), kept.getWhere());
         return add(kept.getEntry(), entry -> found.addKept(kept.toBuilder().setEntry(entry)));
     }
 

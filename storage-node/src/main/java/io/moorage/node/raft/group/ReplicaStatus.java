@@ -58,6 +58,7 @@ public record ReplicaStatus(boolean isLeader, String leader, List<Member> member
                 .setMissingExtents(replica.missingExtents())
                 .setMissingBytes(replica.missingBytes())
                 .setUnavailableExtents(replica.unavailableExtents())
+                .addAllUnavailableOwners(replica.unavailableOwners())
                 .setDoubtfulExtents(replica.doubtfulExtents().size())
                 .setReclaimableBytes(replica.reclaimableBytes());
         slot.ifPresent(status::setSlot);
@@ -130,6 +131,7 @@ public record ReplicaStatus(boolean isLeader, String leader, List<Member> member
             boolean isImporting = reading.view().importing().isPresent();
             status.setVolumes(volumes.size() + (isImporting ? 1 : 0))
                     .setImporting(isImporting)
+                    .addAllColdLossVolumes(replica.lostCold().volumes(reading.view(), volumes))
                     .setImported(reading.view().hasImported())
                     .addAllEmigrants(reading.view().emigrants())
                     .setPurgedIndex(replica.purgedIndex())
