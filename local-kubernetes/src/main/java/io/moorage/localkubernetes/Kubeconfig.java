@@ -56,7 +56,7 @@ public record Kubeconfig(String server, String certificateAuthority, String toke
         byte[] ca = cluster.path("certificate-authority-data").binaryValue();
         JsonNode token = config.at("/users/0/user/token");
         if (ca == null || !cluster.path("server").isTextual() || !token.isTextual()) {
-            throw new IOException(file + " is damaged; delete it, and start the cluster with `moorage up`");
+            throw new IOException(file + " lacks the server, its CA or the token");
         }
         return new Kubeconfig(cluster.path("server").asText(), new String(ca, StandardCharsets.UTF_8), token.asText());
     }

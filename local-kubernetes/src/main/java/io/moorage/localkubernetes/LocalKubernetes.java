@@ -44,7 +44,7 @@ public final class LocalKubernetes implements AutoCloseable {
         this.directory = directory;
         InstantSource clock = InstantSource.system();
         CompletableFuture<ResourceCatalog> catalog = CompletableFuture.supplyAsync(ResourceCatalog::load);
-        store = ResourceStore.open(logFile(directory));
+        store = ResourceStore.open(logFile(directory), logCopy(directory));
         openedVersion = store.version();
         resources = new ResourceRegistry(store, catalog.join(), clock);
         new Bootstrap(resources).run();
@@ -56,6 +56,11 @@ public final class LocalKubernetes implements AutoCloseable {
     /** Returns the file with all resources. */
     public static Path logFile(Path directory) {
         return home(directory).resolve("objects.log");
+    }
+
+    /** Returns the copy of {@link #logFile}. It is in another subdirectory, so that the loss of one does not take both. */
+    public static Path logCopy(Path directory) {
+        return directory.resolve("config/objects.copy");
     }
 
     /** Returns the resource version that the file had when it was opened. */

@@ -24,7 +24,7 @@ final class ApiServerFixture implements AutoCloseable {
     final KubernetesClient client;
 
     ApiServerFixture(Path directory) throws IOException {
-        store = ResourceStore.open(directory.resolve("objects.log"));
+        store = ResourceStore.open(directory.resolve("objects.log"), directory.resolve("objects.copy"));
         resources = new ResourceRegistry(store, ResourceCatalog.load(), InstantSource.system());
         new Bootstrap(resources).run();
         new Bootstrap(resources).installDefinitions();

@@ -81,7 +81,7 @@ class AuthenticationTest {
         new ApiServerFixture(directory).close();
         try (Stream<Path> files = Files.list(directory)) {
             assertThat(files)
-                    .hasSize(4)
+                    .hasSize(5)
                     .allSatisfy(file -> assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
                             .isEqualTo("rw-------"));
         }

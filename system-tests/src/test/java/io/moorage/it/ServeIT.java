@@ -142,6 +142,7 @@ class ServeIT {
         Path resources = server.data.resolve("kubernetes/objects.log");
         byte[] whole = Files.readAllBytes(resources);
         Files.write(resources, new byte[0]);
+        Files.delete(server.data.resolve("config/objects.copy"));
         assertThat(server.refusal()).contains("objects.log", "accept-loss");
         Files.write(resources, whole);
         Files.move(server.data.resolve("data/node"), server.data.resolve("aside"));

@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
  * backup.key     password that encrypts backups; absent before the first one
  * kubernetes/    resources
  * resource-floor least resource version that `moorage serve` accepts in them
- * config/        configuration files and Secrets of the pods
+ * config/        configuration files and Secrets of the pods; copies of the resources, cluster.json and backup.key
  * run/           pid files, marker files, and logs unless they have another directory
  * data/          volumes of the pods: what storage nodes store
  * tmp/           unpacked libraries and the disk cache of `moorage serve`
@@ -55,6 +55,7 @@ public final class ClusterDirectory {
             "run",
             "data",
             "kubernetes",
+            "resource-floor",
             "tmp");
 
     /** Files that people put into a directory so that version control keeps it, or backups skip it. */
@@ -71,7 +72,7 @@ public final class ClusterDirectory {
 
     /** Whether there is a cluster in a directory, also one that this version cannot use. */
     public static boolean existsIn(Path directory) {
-        return Files.exists(directory.resolve(ClusterFile.NAME));
+        return Files.exists(directory.resolve(ClusterFile.NAME)) || Files.exists(directory.resolve(ClusterFile.COPY));
     }
 
     /** @throws Failure unless the directory is missing, empty except for the key of backups, or a cluster's */

@@ -8,9 +8,11 @@ import io.moorage.cli.process.PortPlan;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.sdk.model.Wire;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -18,7 +20,7 @@ import java.util.Optional;
  * The file cluster.json: settings that a local cluster was created with. Everything that changes while it runs is in
  * its Kubernetes.
  *
- * @param formatVersion version of this file and of the directory's layout
+ * @param formatVersion version of this file and of the directory's layout. A new version must also replace the copy
  * @param program always "moorage"
  * @param madeBy version of the program that created the cluster
  * @param nodes number of storage nodes that the cluster was created with
@@ -48,6 +50,7 @@ public record ClusterFile(
     public static final int FORMAT_VERSION = 2;
 
     static final String NAME = "cluster.json";
+    static final String COPY = "config/cluster.copy";
 
     private static final String PROGRAM = "moorage";
 
@@ -63,12 +66,28 @@ public record ClusterFile(
     }
 
     /**
-     * Reads the file of a directory; empty if there is none.
+     * Reads the file of a directory, or its copy if the file is missing or damaged; empty if there is none.
      *
      * @throws Failure if it has another format, or is not of this program
      */
     static Optional<ClusterFile> read(Path directory) throws IOException {
-        Path file = directory.resolve(NAME);
+        try {
+            Optional<ClusterFile> found = parse(directory.resolve(NAME));
+            return found.or(() -> parseIfWhole(directory.resolve(COPY)));
+        } catch (Failure e) {
+            return Optional.of(parseIfWhole(directory.resolve(COPY)).orElseThrow(() -> e));
+        }
+    }
+
+    private static Optional<ClusterFile> parseIfWhole(Path file) {
+        try {
+            return parse(file);
+        } catch (IOException | Failure e) {
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<ClusterFile> parse(Path file) throws IOException {
         if (!Files.exists(file)) {
             return Optional.empty();
         }
@@ -77,6 +96,8 @@ public record ClusterFile(
             json = Wire.JSON.readTree(Files.readAllBytes(file));
         } catch (com.fasterxml.jackson.core.JsonProcessingException e) {
             throw refuse(file, "is damaged: " + e.getOriginalMessage(), e);
+        } catch (CharConversionException e) {
+            throw refuse(file, "is damaged: " + e.getMessage(), e);
         }
         if (!PROGRAM.equals(json.path("program").asText())) {
             throw refuse(file, "is not the file of a Moorage cluster", null);
@@ -123,15 +144,19 @@ public record ClusterFile(
     private static Failure refuse(Path file, String why, Throwable cause) {
         return Failure.of(
                 ExitCode.CONFLICT,
-                file + " " + why + "; choose another directory with --data to keep it untouched",
+                file + " " + why + "; choose another directory with --data to keep it untouched"
+                        + (Files.isDirectory(file.resolveSibling("data/node"))
+                                ? ". If it is damaged, move it away, and restart `moorage serve`"
+                                : ""),
                 cause);
     }
 
     void write(Path directory) throws IOException {
-        if (!read(directory).equals(Optional.of(this))) {
-            PrivateFiles.replace(
-                    directory.resolve(NAME),
-                    Wire.JSON.writerWithDefaultPrettyPrinter().writeValueAsString(this) + "\n");
+        for (Path file : List.of(directory.resolve(NAME), directory.resolve(COPY))) {
+            if (!parseIfWhole(file).equals(Optional.of(this))) {
+                PrivateFiles.replace(
+                        file, Wire.JSON.writerWithDefaultPrettyPrinter().writeValueAsString(this) + "\n");
+            }
         }
     }
 

@@ -15,6 +15,7 @@ import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.InProcess;
 import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.tls.KeyFiles;
+import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.Endpoint;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -161,15 +162,34 @@ public final class LocalCluster {
     }
 
     private Endpoint endpoint(String url) throws IOException {
-        Endpoint api = Endpoint.of(url).withRemedy("`moorage up` creates them");
+        String start = isOneProcess() ? "a restart of `moorage serve`" : "`moorage up`";
+        Endpoint api = Endpoint.of(url).withRemedy(start + " creates them");
         if (file.tls() && Files.exists(trusted())) {
-            api = api.trusting(KeyFiles.certificatesAsPem(UserText.readBytes(trusted())));
+            String pem = KeyFiles.certificatesAsPem(UserText.readBytes(trusted()));
+            if (pem.isEmpty() && file.serveCertificate() == null) {
+                throw damaged(trusted(), null);
+            }
+            api = api.trusting(pem);
         }
         Path credentials = ClusterDirectory.credentials(directory);
-        return Files.exists(credentials)
-                ? Clients.withKey(
-                        api, AccessKey.read(credentials), "`moorage up` writes the present ones to " + credentials)
-                : api;
+        try {
+            return Files.exists(credentials)
+                    ? Clients.withKey(
+                            api, AccessKey.read(credentials), start + " writes the present ones to " + credentials)
+                    : api;
+        } catch (Failure | IllegalArgumentException e) {
+            throw damaged(credentials, e);
+        }
+    }
+
+    /** For a file that each start writes. The message of the cause may quote a secret. */
+    private Failure damaged(Path written, Exception cause) {
+        return Failure.of(
+                ExitCode.UNAVAILABLE, written + " is damaged; " + restartAdvice() + ", which writes it anew", cause);
+    }
+
+    String restartAdvice() {
+        return isOneProcess() ? "restart `moorage serve`" : "restart the cluster with `moorage down` and `moorage up`";
     }
 
     /** File with the certificate by which clients recognize the API server. */
@@ -197,11 +217,15 @@ public final class LocalCluster {
         if (!Files.exists(kubeconfig())) {
             throw Failure.of(ExitCode.UNAVAILABLE, "the supervisor has not written " + kubeconfig() + " yet");
         }
-        Kubeconfig config = Kubeconfig.read(kubeconfig());
-        return Endpoint.of(config.server())
-                .trusting(config.certificateAuthority())
-                .withToken(config.token())
-                .withRemedy("restart the cluster with `moorage down` and `moorage up`");
+        try {
+            Kubeconfig config = Kubeconfig.read(kubeconfig());
+            return Endpoint.of(config.server())
+                    .trusting(config.certificateAuthority())
+                    .withToken(config.token())
+                    .withRemedy(restartAdvice());
+        } catch (IOException | ApiException | IllegalArgumentException e) {
+            throw damaged(kubeconfig(), e);
+        }
     }
 
     /** {@code moorage serve} opens the port of Kubernetes a moment after its other ports. */
@@ -216,7 +240,8 @@ public final class LocalCluster {
         if (!Files.exists(kubeconfig())) {
             throw Failure.of(
                     ExitCode.UNAVAILABLE,
-                    "this command needs the Kubernetes API of `moorage serve`, which has no port; start it without --kubernetes-port none");
+                    "this command needs the Kubernetes API of `moorage serve`, which has no port or has lost "
+                            + kubeconfig() + "; restart it without --kubernetes-port none");
         }
     }
 

@@ -53,7 +53,7 @@ public final class LocalClusterClient {
     private static final int MAX_RESTARTS = 2;
 
     private final LocalCluster cluster;
-    private final CachedClient kubernetes = new CachedClient("see `moorage logs supervisor`");
+    private final CachedClient kubernetes;
     private final CachedClient api = new CachedClient("see `moorage logs api`");
     private final Map<String, Integer> initialRestarts = new HashMap<>();
     private long nextRestartCheckNanos = System.nanoTime();
@@ -99,6 +99,7 @@ public final class LocalClusterClient {
 
     public LocalClusterClient(LocalCluster cluster) {
         this.cluster = cluster;
+        this.kubernetes = new CachedClient("see `moorage logs supervisor`, or " + cluster.restartAdvice());
     }
 
     private JsonNode kubernetes(ApiRequest request) throws IOException {
@@ -150,6 +151,13 @@ public final class LocalClusterClient {
             }
             throw e;
         }
+    }
+
+    /** Creates a resource. @throws Failure with {@link ExitCode#CONFLICT} if it exists */
+    public void create(JsonNode resource) throws IOException {
+        String path = path(resource);
+        kubernetes(ApiRequest.of("POST", path.substring(0, path.lastIndexOf('/')) + "?fieldManager=moorage")
+                .json(resource));
     }
 
     /** Creates or changes a resource. */

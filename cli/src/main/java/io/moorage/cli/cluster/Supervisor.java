@@ -47,8 +47,10 @@ public final class Supervisor implements AutoCloseable {
 
     private Supervisor(Path directory, Path logs, PortPlan ports, Supplier<Kubelet.ProcessSettings> settings)
             throws IOException {
-        kubernetes =
-                LocalKubernetes.start(directory, ports.kubernetes(), Kubelet.factory(directory, logs, ports, settings));
+        kubernetes = LocalKubernetes.start(
+                directory,
+                ports.kubernetes(),
+                MountedKeys.recoveredBefore(Kubelet.factory(directory, logs, ports, settings), directory));
         LOG.info("Kubernetes API is served at {}", kubernetes.url());
         client = kubernetes.newClient();
         operator = new MoorageOperator(client, operatorConfig(), new SimpleMeterRegistry(), true);

@@ -65,8 +65,10 @@ public final class BackupCommands extends CliCommand.Group {
                     session, cluster, resource, List.of("CopyFailed", "SourceNotReady", "DeadlineExceeded"));
             if (!LocalClusterClient.isTrue(backup, Moorage.READY)) {
                 cluster.delete(resource);
+                repository.warnOfOtherPasswords(session);
                 throw Failure.of(ExitCode.FAILED, LocalClusterClient.message(backup, Moorage.READY));
             }
+            repository.keepPassword(session);
             if (LocalClusterClient.isTrue(backup, Moorage.DEGRADED)) {
                 throw Failure.of(
                         ExitCode.FAILED,

@@ -7,8 +7,8 @@ import io.moorage.backup.repository.SavedPassword;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
+import io.moorage.cli.cluster.BackupPassword;
 import io.moorage.cli.cluster.ClusterDirectory;
-import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.objectstore.TargetLocation;
 import io.moorage.objectstore.TargetLocation.Addressing;
@@ -18,7 +18,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.EnumMap;
 import java.util.Locale;
@@ -30,7 +29,6 @@ import picocli.CommandLine.Option;
 /** Options that name a repository with backups. Its credentials come from the environment, as for the tools of AWS and Azure. */
 final class RepositoryOptions {
     private static final String KEY_FILE = ClusterDirectory.BACKUP_KEY;
-    private static final int KEY_BYTES = 32;
 
     @Option(
             names = {"--from", "--to"},
@@ -83,7 +81,10 @@ final class RepositoryOptions {
         });
     }
 
-    private Path keyFile(Session session) {
+    private Path keyFile(Session session) throws IOException {
+        if (keyFile == null && new BackupPassword(session.dataDirectory()).recover()) {
+            session.warn(session.dataDirectory().resolve(KEY_FILE) + " was missing, and is restored from its copy");
+        }
         return keyFile == null ? session.dataDirectory().resolve(KEY_FILE) : keyFile;
     }
 
@@ -100,16 +101,36 @@ final class RepositoryOptions {
     /** Writes a new password to the default file, if there is none. */
     void createPassword(Session session) throws IOException {
         Path file = keyFile(session);
-        if (keyFile == null && !Files.exists(file)) {
-            byte[] key = new byte[KEY_BYTES];
-            new SecureRandom().nextBytes(key);
-            String text = Base64.getUrlEncoder().withoutPadding().encodeToString(key) + "\n";
-            PrivateFiles.replace(file, text.getBytes(StandardCharsets.UTF_8));
+        if (keyFile == null && !Files.exists(file) && new BackupPassword(session.dataDirectory()).create()) {
             session.info("the backups are encrypted with the password in " + file
                     + "; keep a copy elsewhere: without it, they cannot be decrypted");
-        } else if (Files.isRegularFile(file) && UserText.read(file).isBlank()) {
-            // Reading also refuses what is not text: restic would take another password from it.
-            throw Failure.usage(file + " is empty; write the password of the backups into it");
+        } else if (Files.isRegularFile(file)) {
+            boolean isUsable = false;
+            try {
+                // Reading also refuses what is not text: restic would take another password from it.
+                isUsable = !UserText.read(file).isBlank();
+            } finally {
+                if (!isUsable) {
+                    warnOfOtherPasswords(session);
+                }
+            }
+            if (!isUsable) {
+                throw Failure.usage(file + " is empty; write the password of the backups into it");
+            }
+        }
+    }
+
+    /** Keeps a copy of the default password, after a backup was stored with it. */
+    void keepPassword(Session session) throws IOException {
+        if (keyFile == null && new BackupPassword(session.dataDirectory()).keepCopy()) {
+            warnOfOtherPasswords(session);
+        }
+    }
+
+    /** A failure may be due to a default password that was damaged or changed. */
+    void warnOfOtherPasswords(Session session) throws IOException {
+        if (keyFile == null) {
+            new BackupPassword(session.dataDirectory()).describeOthers().ifPresent(session::warn);
         }
     }
 
@@ -125,6 +146,7 @@ final class RepositoryOptions {
             repository.damagedMetadata().ifPresent(session::warn);
             return repository;
         } catch (RepositoryException e) {
+            warnOfOtherPasswords(session);
             throw Failure.of(ExitCode.FAILED, e.getMessage(), e);
         }
     }

@@ -4,6 +4,7 @@ import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
+import io.moorage.cli.cluster.BackupPassword;
 import io.moorage.cli.cluster.ClusterConfig;
 import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.ClusterFile;
@@ -155,6 +156,7 @@ public final class UpCommand extends CliCommand {
                     orElse(config.heapMiB(), ClusterConfig.DEFAULT_HEAP_MIB));
         }
         configure(cluster);
+        new BackupPassword(directory).keepFirstCopy();
         if (foreground) {
             stopAtExit(cluster);
         }

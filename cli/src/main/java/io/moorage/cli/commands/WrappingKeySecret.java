@@ -85,7 +85,14 @@ final class WrappingKeySecret {
     private void store() throws IOException {
         ObjectNode secret = resource(name);
         secret.putObject("data").put("masterKey", DataKey.random().secret().toByteArray());
-        localCluster(session).apply(secret);
+        try {
+            localCluster(session).create(secret);
+        } catch (Failure e) {
+            // Another command has been quicker, and data may need its key already.
+            if (localCluster(session).find(secret).isEmpty()) {
+                throw e;
+            }
+        }
     }
 
     private void announce() {

@@ -4,9 +4,12 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.moorage.cli.process.ProcessFiles;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.sdk.model.Wire;
+import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Optional;
 
@@ -44,17 +47,26 @@ public final class PodFiles {
         this.directory = directory;
     }
 
-    /** Reads the record of a process; empty if it was never started. */
+    /** Reads the record of a process; empty if it was never started, or if the file is damaged. The supervisor then starts the process anew. */
     public Optional<StartRecord> read(String process) throws IOException {
         Path file = file(process, RECORD);
         if (!Files.exists(file)) {
             return Optional.empty();
         }
         try {
-            return Optional.of(Wire.JSON.readValue(file.toFile(), StartRecord.class));
-        } catch (JsonProcessingException e) {
-            throw new IOException(file + " is damaged; delete it: " + e.getOriginalMessage(), e);
+            return Optional.ofNullable(Wire.JSON.readValue(file.toFile(), StartRecord.class))
+                    .filter(PodFiles::isWellFormed);
+        } catch (JsonProcessingException | CharConversionException | DateTimeParseException e) {
+            return Optional.empty();
         }
+    }
+
+    private static boolean isWellFormed(StartRecord record) {
+        return record.uid != null
+                && record.address != null
+                && record.address.matches("(.+:\\d{1,5})?")
+                && record.started != null
+                && !Instant.parse(record.started).isBefore(Instant.EPOCH);
     }
 
     void write(String process, StartRecord record) throws IOException {

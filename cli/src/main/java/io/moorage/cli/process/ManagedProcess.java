@@ -2,6 +2,7 @@ package io.moorage.cli.process;
 
 import io.moorage.localkubernetes.server.PrivateFiles;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -97,7 +98,9 @@ public final class ManagedProcess {
     private OptionalLong recorded() throws IOException {
         String[] parts;
         try {
-            parts = Files.readString(pidFile()).strip().split(" ");
+            parts = Files.readString(pidFile(), StandardCharsets.ISO_8859_1)
+                    .strip()
+                    .split(" ");
         } catch (NoSuchFileException e) {
             return OptionalLong.empty();
         }

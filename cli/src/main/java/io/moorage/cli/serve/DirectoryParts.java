@@ -51,7 +51,9 @@ final class DirectoryParts {
                             + ", which has the buckets, users and settings, is missing or older"
                             + " than the stored data. Put a complete copy of the directory in place. Or create the file "
                             + node.resolve("accept-loss")
-                            + ", start, and at once create the missing buckets again: they then get their data back");
+                            + ", and start: the server continues with the resources and keys that are left in "
+                            + LocalKubernetes.logCopy(directory)
+                            + ". If buckets are missing then, create them again at once: they get their data back");
         }
         if (version < floor || floor == 0) {
             store(version);

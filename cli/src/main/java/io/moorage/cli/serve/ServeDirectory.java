@@ -2,6 +2,7 @@ package io.moorage.cli.serve;
 
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.cluster.BackupPassword;
 import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.ClusterFile;
 import io.moorage.cli.cluster.LocalCluster;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /** Checks and prepares the directory and the ports of {@code moorage serve}. {@link ClusterDirectory} describes the files. */
 final class ServeDirectory {
@@ -37,13 +39,19 @@ final class ServeDirectory {
     /** RocksDB's library alone takes about this much. */
     private static final long START_BYTES = 16 << 20;
 
+    private static final long PID_CHECK_INTERVAL_MS = 10_000;
+
     private ServeDirectory() {}
 
     /** @throws Failure if the directory is in use or holds something else, or a port is taken; then nothing is written */
     static Closeable lock(ServeSettings settings) throws IOException {
         Path directory = settings.directory();
         try {
-            ClusterDirectory.checkUsable(directory);
+            // The settings are written anew, so a directory that has lost them is known by its storage node.
+            if (ClusterDirectory.existsIn(directory)
+                    || !Files.isDirectory(node(directory).resolve("groups"))) {
+                ClusterDirectory.checkUsable(directory);
+            }
             Optional<LocalCluster> present = LocalCluster.find(directory);
             if (present.filter(cluster -> !cluster.isOneProcess()).isPresent()) {
                 throw Failure.of(
@@ -86,7 +94,22 @@ final class ServeDirectory {
         if (!Files.isWritable(Path.of(System.getProperty("java.io.tmpdir")))) {
             TEMPORARY_DIRECTORY_PROPERTIES.forEach(property -> System.setProperty(property, temporary.toString()));
         }
+        new BackupPassword(settings.directory()).keepFirstCopy();
         return cluster;
+    }
+
+    /** Never returns. Writes the pid file again if it is damaged, because commands would take the server for stopped. */
+    static void keepPidFile(LocalCluster cluster) throws InterruptedException {
+        while (true) {
+            Thread.sleep(PID_CHECK_INTERVAL_MS);
+            try {
+                if (!cluster.supervisor().isRunning() && Files.isDirectory(node(cluster.directory()))) {
+                    cluster.supervisor().record(ProcessHandle.current().pid());
+                }
+            } catch (IOException e) {
+                LoggerFactory.getLogger(ServeDirectory.class).debug("cannot write the pid file", e);
+            }
+        }
     }
 
     /** Returns the storage directory of the node. */

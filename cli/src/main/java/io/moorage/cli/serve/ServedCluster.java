@@ -14,12 +14,14 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
 import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.LocalCluster;
+import io.moorage.cli.cluster.MountedKeys;
 import io.moorage.cli.cluster.Supervisor;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.Moorage;
 import io.moorage.localkubernetes.LocalKubernetes;
+import io.moorage.localkubernetes.controllers.PodRunner;
 import io.moorage.mover.Mover;
 import io.moorage.node.StorageNode;
 import io.moorage.node.extent.Disk;
@@ -105,10 +107,12 @@ public final class ServedCluster {
         this.cluster = cluster;
         threads.execute(this::loadRocksDb);
         parts = new DirectoryParts(settings.directory());
-        kubernetes = LocalKubernetes.open(settings.directory(), (resources, claims, wakeUp) -> {
+        PodRunner.Factory files = (resources, claims, wakeUp) -> {
             secrets.complete(new SecretFiles(resources, cluster));
             return secrets.join();
-        });
+        };
+        kubernetes =
+                LocalKubernetes.open(settings.directory(), MountedKeys.recoveredBefore(files, settings.directory()));
         parts.checkResources(kubernetes.openedVersion());
         kubernetes.onCreation("volumes." + Moorage.GROUP, threads, parts::raiseFloor);
         client = Suppliers.memoize(kubernetes::newClient);
@@ -147,7 +151,7 @@ public final class ServedCluster {
                     session, settings, cluster, key, !hadKey && settings.key().isEmpty());
             served.startBackground();
             HeapTrimmer.start();
-            Thread.currentThread().join();
+            ServeDirectory.keepPidFile(cluster);
         } catch (IOException | RuntimeException e) {
             if (Disk.isFull(e)) {
                 throw ServeDirectory.diskFull(directory, e);
@@ -171,6 +175,8 @@ public final class ServedCluster {
 
     /** Returns the key of the user admin when the API server listens. */
     private AccessKey start() throws InterruptedException {
+        // Replaces damaged files before any part reads them.
+        secrets.join().reconcile();
         declared.apply();
         ObjectNode stored = declared.find("storageclusters", LocalCluster.NAME).orElseThrow();
         parts.checkNode(stored);

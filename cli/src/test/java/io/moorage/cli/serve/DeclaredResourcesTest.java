@@ -35,7 +35,7 @@ class DeclaredResourcesTest {
 
     @BeforeEach
     void open() throws IOException {
-        store = ResourceStore.open(directory.resolve("objects.log"));
+        store = ResourceStore.open(directory.resolve("objects.log"), directory.resolve("objects.copy"));
         resources = new ResourceRegistry(store, ResourceCatalog.load(), InstantSource.system());
         new Bootstrap(resources).run();
         apply(SETTINGS);

@@ -28,6 +28,7 @@ public final class ControlLoop implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ControlLoop.class);
     private static final long ROUND_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
+    private static final long SCRUB_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
     /** Changes often come in groups; one round serves all within this time. */
     private static final long BATCHING_MS = 20;
 
@@ -69,6 +70,7 @@ public final class ControlLoop implements AutoCloseable {
 
     private void run() {
         long lastRound = System.nanoTime();
+        long lastScrub = lastRound;
         while (!stopping) {
             boolean changed;
             try {
@@ -85,6 +87,10 @@ public final class ControlLoop implements AutoCloseable {
                 controllers.forEach(ControlLoop::run);
             } else {
                 run(pods::poll);
+            }
+            if (!stopping && System.nanoTime() - lastScrub > SCRUB_INTERVAL_NANOS) {
+                lastScrub = System.nanoTime();
+                run(resources.store()::scrub);
             }
         }
     }

@@ -49,7 +49,7 @@ public final class ControllerClient {
         return resources.find(plural, namespace, name);
     }
 
-    ObjectNode create(String plural, String namespace, ObjectNode object) {
+    public ObjectNode create(String plural, String namespace, ObjectNode object) {
         return resources
                 .create(resources.ref(plural, namespace, ""), object, options)
                 .object();

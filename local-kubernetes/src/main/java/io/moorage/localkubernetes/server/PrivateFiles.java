@@ -60,6 +60,15 @@ public final class PrivateFiles {
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     }
 
+    /** Makes the names in a directory durable, where the file system can. */
+    static void syncDirectory(Path directory) {
+        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+            channel.force(true);
+        } catch (IOException e) {
+            // Windows and some network file systems sync no directories.
+        }
+    }
+
     /** Opens a file for writing, and creates it if it is missing. */
     public static FileChannel open(Path file) throws IOException {
         FileAttribute<?>[] permissions = hasPermissions(file.getParent())

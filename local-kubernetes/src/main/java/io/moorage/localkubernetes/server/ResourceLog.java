@@ -1,38 +1,45 @@
 package io.moorage.localkubernetes.server;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.io.BufferedReader;
+import com.google.common.io.ByteStreams;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The append-only file of a {@link ResourceStore}: one line for each change, its CRC32C in hexadecimal followed by
- * JSON. Thread-safe.
+ * The append-only log of a {@link ResourceStore}, in two equal files: it has keys without which stored data is lost. {@link LogContent} has
+ * the format. Thread-safe.
  *
- * <p>A last line that a crash cut short is dropped; damage anywhere else is an error. Compaction writes a new file and
- * replaces the old one in a single step. {@link #force} is a group commit: one writer syncs for all that have appended
- * so far.
+ * <p>Compaction writes new files and replaces each old one in a single step. {@link #force} is a group commit: one writer syncs for all that
+ * have appended so far.
  */
 final class ResourceLog implements AutoCloseable {
-    private static final ObjectMapper JSON = new ObjectMapper();
-    private static final int CHECKSUM_LENGTH = 8;
+    private static final Logger LOG = LoggerFactory.getLogger(ResourceLog.class);
+
+    /** @param inode tells the file from one that has replaced it */
+    private record OpenFile(Path path, FileChannel channel, Object inode) {}
 
     private final Path file;
-    private FileChannel channel;
+    private final Path copy;
+    private List<OpenFile> open = List.of();
+
+    /** Of all bytes that each file should have. */
+    private final CRC32C checksum = new CRC32C();
+
     private long size;
     /** Number of changes that were appended; the first is 1. */
     private long appended;
@@ -41,63 +48,49 @@ final class ResourceLog implements AutoCloseable {
 
     private boolean forcing;
 
-    private ResourceLog(Path file) {
+    /** Call {@link #read} and {@link #rewrite} before the first append. */
+    ResourceLog(Path file, Path copy) {
         this.file = file;
+        this.copy = copy;
     }
 
-    /** Opens the file and replays its changes. @throws IOException if it is damaged or cannot be read */
-    static ResourceLog open(Path file, Consumer<JsonNode> replay) throws IOException {
+    /**
+     * Adds the newest readable state of each resource to a map, and returns the resource version.
+     *
+     * @throws IOException if a damaged file must be moved away first. The other file then has all that is readable in either
+     */
+    long read(Map<ResourceStore.Key, ObjectNode> objects) throws IOException {
         PrivateFiles.createDirectory(file.getParent());
-        ResourceLog log = new ResourceLog(file);
-        long good = Files.exists(file) ? log.read(replay) : 0;
-        log.channel = PrivateFiles.open(file);
-        log.channel.truncate(good);
-        log.channel.position(good);
-        log.size = good;
-        return log;
+        LogContent first = LogContent.read(file);
+        LogContent second = LogContent.read(copy);
+        long version = Math.max(first.version(), second.version());
+        objects.putAll(first.mergedWith(second));
+        if (first.hasDamagedLine() && second.covers(first)) {
+            throw damaged(file, first, "its copy " + copy + " is whole");
+        }
+        if (!first.covers(second)
+                && !second.covers(first)
+                && first.damage().or(second::damage).isPresent()) {
+            boolean isFirst = first.damage().isPresent();
+            Path other = isFirst ? copy : file;
+            PrivateFiles.replace(other, LogContent.snapshot(version, objects));
+            throw damaged(
+                    isFirst ? file : copy,
+                    isFirst ? first : second,
+                    "all readable resources are now in " + other + ", but some may be missing or older");
+        }
+        if (version > 0 && !first.covers(second)) {
+            LOG.warn("{} was behind its copy {}, and is written anew from it", file, copy);
+        } else if (second.damage().isPresent()) {
+            LOG.warn("{} was damaged, and is written anew from {}; check the disk", copy, file);
+        }
+        return version;
     }
 
-    private long read(Consumer<JsonNode> replay) throws IOException {
-        long total = Files.size(file);
-        long good = 0;
-        int number = 0;
-        // This reader replaces a character that was cut in half; the checksum then rejects its line.
-        try (BufferedReader reader =
-                new BufferedReader(new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
-            for (String line = reader.readLine(); line != null; line = reader.readLine()) {
-                number++;
-                long end = good + line.getBytes(StandardCharsets.UTF_8).length + 1;
-                JsonNode change = parse(line);
-                if (change == null || end > total) {
-                    if (end < total) {
-                        throw new IOException(file + " is damaged at line " + number
-                                + "; restore it from a backup, or move it away to start without resources");
-                    }
-                    return good;
-                }
-                replay.accept(change);
-                good = end;
-            }
-        }
-        return good;
-    }
-
-    private static JsonNode parse(String line) {
-        if (line.length() <= CHECKSUM_LENGTH
-                || !line.substring(0, CHECKSUM_LENGTH).equals(checksum(line.substring(CHECKSUM_LENGTH)))) {
-            return null;
-        }
-        try {
-            return JSON.readTree(line.substring(CHECKSUM_LENGTH));
-        } catch (JsonProcessingException e) {
-            return null;
-        }
-    }
-
-    private static String checksum(String text) {
-        CRC32C crc = new CRC32C();
-        crc.update(text.getBytes(StandardCharsets.UTF_8));
-        return String.format("%08x", crc.getValue());
+    private static IOException damaged(Path path, LogContent content, String outlook) {
+        return new IOException(
+                path + " is damaged " + content.damage().orElseThrow() + "; move it away, and start again: " + outlook
+                        + ". The damaged file has secret keys, so delete it when all volumes can be read");
     }
 
     /**
@@ -105,32 +98,33 @@ final class ResourceLog implements AutoCloseable {
      *
      * @return the change's number
      */
-    synchronized long append(ObjectNode change) {
-        try {
-            if (channel.position() != size) {
-                // A full disk has cut the former change short. Another line after it would make the file a damaged one.
-                channel.truncate(size);
+    synchronized long append(byte[] line) {
+        for (OpenFile each : open) {
+            try {
+                if (each.channel.position() != size) {
+                    // A full disk has cut the former change short. Another line after it would be taken for damage.
+                    each.channel.truncate(size);
+                }
+                write(each.channel, line);
+            } catch (IOException e) {
+                throw new UncheckedIOException(each.path + " cannot be written", e);
             }
-            size += write(channel, change);
-            return ++appended;
-        } catch (IOException e) {
-            throw new UncheckedIOException(file + " cannot be written", e);
         }
+        size += line.length;
+        checksum.update(line);
+        return ++appended;
     }
 
-    private static int write(FileChannel channel, ObjectNode change) throws IOException {
-        String json = JSON.writeValueAsString(change);
-        ByteBuffer line = ByteBuffer.wrap((checksum(json) + json + "\n").getBytes(StandardCharsets.UTF_8));
-        int length = line.remaining();
-        while (line.hasRemaining()) {
-            channel.write(line);
+    private static void write(FileChannel channel, byte[] content) throws IOException {
+        // The JDK keeps a direct buffer as large as the longest write of each thread.
+        for (int done = 0; done < content.length; ) {
+            done += channel.write(ByteBuffer.wrap(content, done, Math.min(content.length - done, 64 << 10)));
         }
-        return length;
     }
 
     /** Blocks until a change and all before it are on disk. */
     void force(long number) {
-        FileChannel target;
+        List<OpenFile> targets;
         long upTo;
         synchronized (this) {
             while (forcing && forced < number) {
@@ -147,11 +141,13 @@ final class ResourceLog implements AutoCloseable {
             }
             forcing = true;
             upTo = appended;
-            target = channel;
+            targets = open;
         }
         boolean done = false;
         try {
-            target.force(false);
+            for (OpenFile target : targets) {
+                target.channel.force(false);
+            }
             done = true;
         } catch (java.nio.channels.ClosedChannelException e) {
             // Compaction replaced the file meanwhile, and synced the new one.
@@ -171,32 +167,75 @@ final class ResourceLog implements AutoCloseable {
         return size;
     }
 
-    /** Replaces the file by one with these changes only. */
-    synchronized void rewrite(Iterable<ObjectNode> changes) {
-        Path temporary = file.resolveSibling(file.getFileName() + ".new");
-        List<FileChannel> opened = new ArrayList<>();
+    /** Replaces both files by a snapshot. */
+    synchronized void rewrite(byte[] snapshot) {
+        List<OpenFile> next = new ArrayList<>();
+        List<OpenFile> unused = next;
         try {
-            Files.deleteIfExists(temporary);
-            FileChannel next = PrivateFiles.open(temporary);
-            opened.add(next);
-            long written = 0;
-            for (ObjectNode change : changes) {
-                written += write(next, change);
+            for (Path path : List.of(file, copy)) {
+                // A data directory that was deleted as a whole must not reappear.
+                if (Files.notExists(path.getParent())
+                        && Files.exists(path.getParent().getParent())) {
+                    PrivateFiles.createDirectory(path.getParent());
+                }
+                Files.deleteIfExists(temporary(path));
+                FileChannel channel = PrivateFiles.open(temporary(path));
+                next.add(new OpenFile(path, channel, inode(temporary(path))));
+                write(channel, snapshot);
+                channel.force(true);
             }
-            next.force(true);
-            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            FileChannel old = channel;
-            channel = next;
-            size = written;
+            Files.move(temporary(file), file, StandardCopyOption.ATOMIC_MOVE);
+            // From here on, appends must reach the new file, also if the copy cannot follow.
+            unused = open;
+            open = next;
+            size = snapshot.length;
+            checksum.reset();
+            checksum.update(snapshot);
+            PrivateFiles.syncDirectory(file.getParent());
             forced = appended;
-            opened.clear();
-            old.close();
+            Files.move(temporary(copy), copy, StandardCopyOption.ATOMIC_MOVE);
+            PrivateFiles.syncDirectory(copy.getParent());
         } catch (IOException e) {
             throw new UncheckedIOException(file + " cannot be compacted", e);
         } finally {
-            for (FileChannel left : opened) {
-                closeQuietly(left);
-            }
+            unused.forEach(each -> closeQuietly(each.channel));
+        }
+    }
+
+    private static Path temporary(Path path) {
+        return path.resolveSibling(path.getFileName() + ".new");
+    }
+
+    /** Returns a file that does not have what was written. Empty also if both are gone or replaced: the directory may be another one now. */
+    synchronized Optional<Path> findDamaged() {
+        return open.stream().anyMatch(ResourceLog::isInPlace)
+                ? open.stream()
+                        .filter(each -> !isInPlace(each) || !hasContent(each.path))
+                        .map(OpenFile::path)
+                        .findFirst()
+                : Optional.empty();
+    }
+
+    private static boolean isInPlace(OpenFile each) {
+        return Objects.equals(each.inode, inode(each.path));
+    }
+
+    /** Returns null if the file is missing, or its file system has no inodes. */
+    private static Object inode(Path path) {
+        try {
+            return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
+        } catch (IOException e) {
+            return null;
+        }
+    }
+
+    private boolean hasContent(Path path) {
+        try (CheckedInputStream in = new CheckedInputStream(Files.newInputStream(path), new CRC32C())) {
+            // Further bytes are the rest of an append to a full disk.
+            return ByteStreams.exhaust(ByteStreams.limit(in, size)) == size
+                    && in.getChecksum().getValue() == checksum.getValue();
+        } catch (IOException e) {
+            return false;
         }
     }
 
@@ -210,7 +249,9 @@ final class ResourceLog implements AutoCloseable {
 
     @Override
     public synchronized void close() throws IOException {
-        channel.force(true);
-        channel.close();
+        for (OpenFile each : open) {
+            each.channel.force(true);
+            each.channel.close();
+        }
     }
 }

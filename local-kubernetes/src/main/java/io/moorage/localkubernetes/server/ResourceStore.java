@@ -1,7 +1,5 @@
 package io.moorage.localkubernetes.server;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,6 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
+import org.slf4j.LoggerFactory;
 
 /**
  * All resources, in memory and in a {@link ResourceLog}, with the last changes, from which watches resume. It takes the
@@ -74,29 +73,32 @@ public final class ResourceStore implements AutoCloseable {
     private long rewrittenBytes;
     private long numberToForce;
 
-    private ResourceStore(Path file) throws IOException {
-        log = ResourceLog.open(file, this::replay);
+    /** Whether the files still have the wrapping key of a deleted Secret. */
+    private boolean hasErasedKey;
+
+    private ResourceStore(Path file, Path copy) throws IOException {
+        log = new ResourceLog(file, copy);
+        version = log.read(objects);
         forgottenVersion = version;
         rewrite();
     }
 
-    /** @throws IOException if the file is damaged or cannot be read */
-    public static ResourceStore open(Path file) throws IOException {
-        return new ResourceStore(file);
+    /**
+     * Opens the log and its copy. One that is missing or behind is written anew from the other.
+     *
+     * @throws IOException if a file cannot be read, or is damaged and must be moved away
+     */
+    public static ResourceStore open(Path file, Path copy) throws IOException {
+        return new ResourceStore(file, copy);
     }
 
-    private void replay(JsonNode change) {
-        version = Math.max(version, change.path("version").asLong());
-        if (change.has("resource")) {
-            Key key = new Key(
-                    change.path("resource").asText(),
-                    change.path("namespace").asText(),
-                    change.path("name").asText());
-            if (change.get("object") instanceof ObjectNode object) {
-                objects.put(key, object);
-            } else {
-                objects.remove(key);
-            }
+    /** Reads both files, and writes them anew from memory if one has been damaged. */
+    public synchronized void scrub() {
+        Optional<Path> damaged = log.findDamaged();
+        damaged.ifPresent(file -> LoggerFactory.getLogger(ResourceStore.class)
+                .warn("{} is damaged or missing, and is written anew; check the disk", file));
+        if (damaged.isPresent() || hasErasedKey) {
+            rewrite();
         }
     }
 
@@ -142,27 +144,20 @@ public final class ResourceStore implements AutoCloseable {
         append(key, next, null);
         objects.remove(key);
         publish(new Change(next, key, last, null));
+        if (key.resource().equals("secrets") && present.path("data").has("masterKey")) {
+            // Deleting its wrapping key erases a volume, so no earlier line may keep the key.
+            hasErasedKey = true;
+            rewrite();
+        }
         return Optional.of(last);
     }
 
     private void append(Key key, long next, ObjectNode object) {
-        long number = log.append(line(key, next, object));
+        long number = log.append(LogContent.change(key, next, object));
         if (!UNSYNCED.contains(key.resource())) {
             numberToForce = number;
         }
         version = next;
-    }
-
-    private static ObjectNode line(Key key, long version, ObjectNode object) {
-        ObjectNode line = JsonNodeFactory.instance.objectNode();
-        line.put("version", version)
-                .put("resource", key.resource())
-                .put("namespace", key.namespace())
-                .put("name", key.name());
-        if (object != null) {
-            line.set("object", object);
-        }
-        return line;
     }
 
     private void publish(Change change) {
@@ -178,11 +173,8 @@ public final class ResourceStore implements AutoCloseable {
 
     /** Compacts the log to one line for each resource. */
     private synchronized void rewrite() {
-        List<ObjectNode> lines = new ArrayList<>();
-        lines.add(JsonNodeFactory.instance.objectNode().put("version", version));
-        objects.forEach((key, object) -> lines.add(
-                line(key, object.path("metadata").path("resourceVersion").asLong(), object)));
-        log.rewrite(lines);
+        log.rewrite(LogContent.snapshot(version, objects));
+        hasErasedKey = false;
         rewrittenBytes = log.size();
     }
 

@@ -61,10 +61,13 @@ public final class ServerIdentity {
         this.token = token;
     }
 
-    /** Reads the files of a directory. Creates what is missing, and a new certificate in the last year of the old one. */
+    /** Reads the files of a directory. Replaces what is missing or damaged, and creates a new certificate in the last year of the old one. */
     public static ServerIdentity open(Path directory) throws IOException {
         Path tokenFile = directory.resolve(TOKEN);
-        if (!Files.exists(tokenFile)) {
+        if (!Files.exists(tokenFile)
+                || !Files.readString(tokenFile, StandardCharsets.ISO_8859_1)
+                        .strip()
+                        .matches("[\\w-]{43}")) {
             byte[] random = new byte[TOKEN_BYTES];
             RANDOM.nextBytes(random);
             PrivateFiles.replace(
@@ -73,12 +76,7 @@ public final class ServerIdentity {
         Path keyFile = directory.resolve(KEYS);
         try {
             KeyStore keys = KeyStore.getInstance("PKCS12");
-            if (Files.exists(keyFile)) {
-                try (InputStream in = Files.newInputStream(keyFile)) {
-                    keys.load(in, PASSWORD);
-                }
-            }
-            if (!Files.exists(keyFile) || isExpiring((X509Certificate) keys.getCertificate(ALIAS))) {
+            if (!loadUsable(keyFile, keys)) {
                 keys = create();
                 ByteArrayOutputStream bytes = new ByteArrayOutputStream();
                 keys.store(bytes, PASSWORD);
@@ -91,8 +89,17 @@ public final class ServerIdentity {
         }
     }
 
-    private static boolean isExpiring(X509Certificate certificate) {
-        return certificate.getNotAfter().toInstant().isBefore(Instant.now().plus(RENEW_BEFORE));
+    /** Loads the file, and returns whether it is whole and its certificate is valid from now until the next renewal. */
+    private static boolean loadUsable(Path file, KeyStore keys) {
+        try (InputStream in = Files.newInputStream(file)) {
+            keys.load(in, PASSWORD);
+            X509Certificate certificate = (X509Certificate) keys.getCertificate(ALIAS);
+            certificate.checkValidity();
+            certificate.checkValidity(Date.from(Instant.now().plus(RENEW_BEFORE)));
+            return keys.getKey(ALIAS, PASSWORD) != null;
+        } catch (IOException | GeneralSecurityException | RuntimeException e) {
+            return false;
+        }
     }
 
     private static KeyStore create() throws GeneralSecurityException, IOException, OperatorCreationException {
@@ -128,13 +135,12 @@ public final class ServerIdentity {
     }
 
     private static JcaX509v3CertificateBuilder certificate(X500Name issuer, X500Name subject, KeyPair keys) {
-        // An hour of tolerance for clocks.
-        Instant start = Instant.now().minus(Duration.ofHours(1));
+        // The clock may be ahead now, and be corrected while the server runs.
         return new JcaX509v3CertificateBuilder(
                 issuer,
                 new BigInteger(SERIAL_BITS, RANDOM),
-                Date.from(start),
-                Date.from(start.plus(LIFETIME)),
+                Date.from(Instant.EPOCH),
+                Date.from(Instant.now().plus(LIFETIME)),
                 subject,
                 keys.getPublic());
     }

@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,12 +27,16 @@ class ResourceStoreTest {
         return directory.resolve("objects.log");
     }
 
+    private ResourceStore open() throws IOException {
+        return ResourceStore.open(file(), directory.resolve("objects.copy"));
+    }
+
     private static ObjectNode object(int number) {
         return JsonNodeFactory.instance.objectNode().put("number", number);
     }
 
     private void fill(int changes) throws IOException {
-        try (ResourceStore store = ResourceStore.open(file())) {
+        try (ResourceStore store = open()) {
             for (int i = 0; i < changes; i++) {
                 store.put(KEY, object(i));
                 store.force();
@@ -44,16 +49,14 @@ class ResourceStoreTest {
         fill(3);
         byte[] all = Files.readAllBytes(file());
         int whole = Files.readString(file()).substring(0, all.length - 1).lastIndexOf('\n') + 1;
-        for (int length = whole; length < all.length; length++) {
-            Files.write(file(), all);
-            try (var channel = java.nio.channels.FileChannel.open(file(), StandardOpenOption.WRITE)) {
-                channel.truncate(length);
-            }
-            try (ResourceStore store = ResourceStore.open(file())) {
+        for (int length = whole; length < all.length - 1; length++) {
+            Files.write(file(), Arrays.copyOf(all, length));
+            Files.write(directory.resolve("objects.copy"), Arrays.copyOf(all, length));
+            try (ResourceStore store = open()) {
                 assertThat(store.get(KEY).orElseThrow().path("number").asInt()).isEqualTo(1);
                 store.put(KEY, object(7));
             }
-            try (ResourceStore store = ResourceStore.open(file())) {
+            try (ResourceStore store = open()) {
                 assertThat(store.get(KEY).orElseThrow().path("number").asInt()).isEqualTo(7);
             }
         }
@@ -69,14 +72,14 @@ class ResourceStoreTest {
                 .as("a file system can be mounted (on Linux, as root)")
                 .isZero();
         try {
-            try (ResourceStore store = ResourceStore.open(file())) {
+            try (ResourceStore store = open()) {
                 assertThatThrownBy(() -> store.put(KEY, object(1).put("text", "x".repeat(100_000))))
                         .isInstanceOf(UncheckedIOException.class);
                 store.put(KEY, object(2));
                 store.put(KEY, object(3));
             }
             Files.write(file(), new byte[] {'0', (byte) 0xc3}, StandardOpenOption.APPEND);
-            try (ResourceStore store = ResourceStore.open(file())) {
+            try (ResourceStore store = open()) {
                 assertThat(store.get(KEY).orElseThrow().path("number").asInt()).isEqualTo(3);
             }
         } finally {
@@ -91,21 +94,19 @@ class ResourceStoreTest {
         int second = Files.readString(file()).indexOf('\n') + 1;
         all[second + 30] ^= 1;
         Files.write(file(), all);
-        assertThatThrownBy(() -> ResourceStore.open(file()))
-                .isInstanceOf(IOException.class)
-                .hasMessageContaining("line 2");
+        assertThatThrownBy(() -> open()).isInstanceOf(IOException.class).hasMessageContaining("line 2");
         assertThat(Files.readAllBytes(file())).as("the file is unchanged").isEqualTo(all);
     }
 
     @Test
     void versionsGrowAcrossRemovalAndRestart() throws IOException {
         long version;
-        try (ResourceStore store = ResourceStore.open(file())) {
+        try (ResourceStore store = open()) {
             store.put(KEY, object(1));
             store.remove(KEY);
             version = store.version();
         }
-        try (ResourceStore store = ResourceStore.open(file())) {
+        try (ResourceStore store = open()) {
             assertThat(store.get(KEY)).isEmpty();
             assertThat(store.version()).isEqualTo(version);
         }
@@ -113,7 +114,7 @@ class ResourceStoreTest {
 
     @Test
     void listenerThatIsTooFarBehindIsRefused() throws IOException {
-        try (ResourceStore store = ResourceStore.open(file())) {
+        try (ResourceStore store = open()) {
             long old = store.version();
             for (int i = 0; i < ResourceStore.MAX_RECENT_CHANGES; i++) {
                 store.put(KEY, object(i));
