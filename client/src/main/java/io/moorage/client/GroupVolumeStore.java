@@ -280,7 +280,7 @@ record GroupVolumeStore(
         return Optional.of(new ContentReader(
                 entry,
                 inlineBytes,
-                new StoredReader(volume, entry.getVersion(), directory, channels),
+                new StoredReader(volume, entry.getVersion(), call.user(), directory, channels),
                 () -> locate(key, opened, version, again),
                 release));
     }

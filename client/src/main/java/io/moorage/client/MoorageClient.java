@@ -93,7 +93,7 @@ public final class MoorageClient implements AutoCloseable {
 
     /** Reads the extents of a volume as they are stored. For relocations, as are the next three. */
     public StoredReader storedReader(VolumeRef volume) {
-        return new StoredReader(volume, 0, directory, channels);
+        return new StoredReader(volume, 0, "", directory, channels);
     }
 
     /** Keeps small calls on HTTP/2. Each costs more there, but no further connection has to be kept alive. To be called first. */

@@ -237,14 +237,18 @@ public final class VolumeMounts {
         return new RangeRead(
                 MountResponse.newBuilder().setLength(range.getLength()).build(),
                 new ContentReader(
-                        entry, List.of(), new StoredReader(volume, 0, directory, channels), relocate, () -> {}));
+                        entry,
+                        List.of(),
+                        new StoredReader(volume, 0, options.user(), directory, channels),
+                        relocate,
+                        () -> {}));
     }
 
     private EntryReader reader(ReadTreeResponse answer) {
         return new ContentReader(
                 answer.getEntry(),
                 answer.getInlineBytesList(),
-                new StoredReader(volume, answer.getAppliedVersion(), directory, channels));
+                new StoredReader(volume, answer.getAppliedVersion(), options.user(), directory, channels));
     }
 
     private ReadTreeResponse ask(MountRequest call, ByteString holder) {

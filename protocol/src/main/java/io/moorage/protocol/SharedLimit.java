@@ -18,10 +18,11 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class SharedLimit {
+    private record Waiter(String user, int amount, Condition admitted) {}
+
     private final int limit;
     private final ReentrantLock lock = new ReentrantLock();
-    private final Condition changed = lock.newCondition();
-    private final Deque<Object> waiters = new ArrayDeque<>();
+    private final Deque<Waiter> waiters = new ArrayDeque<>();
 
     /** Has only users who hold something. */
     private final Map<String, Integer> takenByUser = new HashMap<>();
@@ -54,7 +55,10 @@ public final class SharedLimit {
 
     /** Like {@link #tryAcquire(String, int)}, but waits. Waiters get from the limit in the order of their arrival. */
     public boolean tryAcquire(String user, int amount, Duration wait) throws InterruptedException {
-        Object turn = new Object();
+        if (tryAcquire(user, amount)) {
+            return true;
+        }
+        Waiter turn = new Waiter(user, amount, lock.newCondition());
         lock.lock();
         try {
             waiters.add(turn);
@@ -62,19 +66,44 @@ public final class SharedLimit {
                 if (leftNanos <= 0) {
                     return false;
                 }
-                leftNanos = changed.awaitNanos(leftNanos);
+                leftNanos = turn.admitted().awaitNanos(leftNanos);
             }
             return true;
         } finally {
             waiters.remove(turn);
-            changed.signalAll();
+            wakeAdmitted();
             lock.unlock();
         }
     }
 
+    /** Takes an amount that the user can do without, but only from the first half of the limit. */
+    public boolean tryAcquireSpare(String user, int amount) {
+        lock.lock();
+        try {
+            return taken + amount <= limit / 2 && take(user, amount, waiters.isEmpty());
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Leaves the others asleep, because one user may have hundreds of waiters. */
+    private void wakeAdmitted() {
+        boolean isNext = true;
+        for (Waiter waiter : waiters) {
+            if (hasRoom(waiter.user(), waiter.amount(), isNext)) {
+                waiter.admitted().signal();
+            }
+            isNext = false;
+        }
+    }
+
+    private boolean hasRoom(String user, int amount, boolean isNext) {
+        return (isNext && taken + amount <= limit)
+                || takenByUser.getOrDefault(user, 0) + amount <= withReserve(limit) - taken;
+    }
+
     private boolean take(String user, int amount, boolean isNext) {
-        if (!(isNext && taken + amount <= limit)
-                && takenByUser.getOrDefault(user, 0) + amount > withReserve(limit) - taken) {
+        if (!hasRoom(user, amount, isNext)) {
             return false;
         }
         taken += amount;
@@ -87,7 +116,7 @@ public final class SharedLimit {
         try {
             taken -= amount;
             takenByUser.computeIfPresent(user, (name, own) -> own == amount ? null : own - amount);
-            changed.signalAll();
+            wakeAdmitted();
         } finally {
             lock.unlock();
         }

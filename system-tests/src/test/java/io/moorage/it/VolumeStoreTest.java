@@ -332,26 +332,30 @@ class VolumeStoreTest {
 
     @Test
     void readingAheadLeavesHalfOfTheBudgetToOtherDownloads() {
-        ReadBudget budget = new ReadBudget(8);
+        ReadBudget budget = new ReadBudget(10);
 
-        assertThat(IntStream.range(0, 8).filter(attempt -> budget.takeSpare()).count())
+        assertThat(IntStream.range(0, 8)
+                        .filter(attempt -> budget.takeSpare("ann"))
+                        .count())
                 .isEqualTo(4);
         for (int download = 0; download < 4; download++) {
-            budget.take(Duration.ZERO);
+            budget.take("ann", Duration.ZERO);
         }
     }
 
     @Test
-    void exhaustedReadBudgetFailsWithSlowDown() throws Exception {
-        ReadBudget budget = new ReadBudget(4);
+    void onlyTheUserWhoExhaustsTheReadBudgetIsSlowedDown() throws Exception {
+        ReadBudget budget = new ReadBudget(5);
         for (int i = 0; i < 4; i++) {
-            budget.take(Duration.ofMillis(1));
+            budget.take("ann", Duration.ofMillis(1));
         }
-        assertThat(budget.takeSpare()).isFalse();
-        assertThatThrownBy(() -> budget.take(Duration.ofMillis(10)))
+        assertThat(budget.takeSpare("ann")).isFalse();
+        assertThatThrownBy(() -> budget.take("ann", Duration.ofMillis(10)))
                 .isInstanceOfSatisfying(
                         MoorageException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.ERROR_CODE_SLOW_DOWN));
-        budget.release(1);
-        budget.take(Duration.ofMillis(1));
+        budget.take("bob", Duration.ZERO);
+        budget.release("bob", 1);
+        budget.release("ann", 1);
+        budget.take("ann", Duration.ofMillis(1));
     }
 }

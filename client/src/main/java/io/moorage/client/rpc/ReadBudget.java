@@ -1,26 +1,24 @@
 package io.moorage.client.rpc;
 
 import io.moorage.client.MoorageException;
+import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Bounds the memory of one client for downloads: data that was requested and that no reader has taken yet, in pieces of
  * {@link #PIECE_BYTES}. Every download waits in line for its first piece. It gets more, to read ahead, only
- * while half of all pieces are free, so that the other half serves as many slow readers. Thread-safe.
+ * while half of the ordinary pieces are free, so that the other half serves as many slow readers. A fifth of all pieces is the reserve
+ * of a {@link SharedLimit}, so that one user's slow readers cannot lock out other users. Thread-safe.
  */
 public final class ReadBudget {
     public static final int PIECE_BYTES = 512 * 1024;
 
-    private final Semaphore pieces;
-    private final int reserve;
+    private final SharedLimit pieces;
 
     /** @param pieces at least 4 */
     public ReadBudget(int pieces) {
-        this.pieces = new Semaphore(pieces, true);
-        this.reserve = pieces / 2;
+        this.pieces = new SharedLimit(pieces * 4 / 5);
     }
 
     /**
@@ -28,9 +26,9 @@ public final class ReadBudget {
      *
      * @throws MoorageException SLOW_DOWN if no piece becomes free within the timeout
      */
-    public void take(Duration timeout) {
+    public void take(String user, Duration timeout) {
         try {
-            if (pieces.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS)) {
+            if (pieces.tryAcquire(user, 1, timeout)) {
                 return;
             }
         } catch (InterruptedException e) {
@@ -43,12 +41,12 @@ public final class ReadBudget {
     }
 
     /** Takes a piece for reading ahead if enough are free. */
-    public boolean takeSpare() {
-        return pieces.availablePermits() > reserve && pieces.tryAcquire();
+    public boolean takeSpare(String user) {
+        return pieces.tryAcquireSpare(user, 1);
     }
 
     /** Returns pieces that were taken. */
-    public void release(int count) {
-        pieces.release(count);
+    public void release(String user, int count) {
+        pieces.release(user, count);
     }
 }

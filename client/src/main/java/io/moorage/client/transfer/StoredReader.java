@@ -47,13 +47,19 @@ public final class StoredReader implements ExtentDecoder.Source {
 
     private final VolumeRef volume;
     private final long minVersion;
+    private final String user;
     private final GroupDirectory directory;
     private final NodeChannels channels;
 
-    /** @param minVersion version that a replica of the home group must have applied to know the inline extents */
-    public StoredReader(VolumeRef volume, long minVersion, GroupDirectory directory, NodeChannels channels) {
+    /**
+     * @param minVersion version that a replica of the home group must have applied to know the inline extents
+     * @param user whose share of the {@link ReadBudget} the reads take; "" for the cluster's own work
+     */
+    public StoredReader(
+            VolumeRef volume, long minVersion, String user, GroupDirectory directory, NodeChannels channels) {
         this.volume = volume;
         this.minVersion = minVersion;
+        this.user = user;
         this.directory = directory;
         this.channels = channels;
     }
@@ -105,7 +111,7 @@ public final class StoredReader implements ExtentDecoder.Source {
         if (rest.remaining() == 0) {
             return;
         }
-        budget.take(BUDGET_TIMEOUT);
+        budget.take(user, BUDGET_TIMEOUT);
         // The first piece is kept to the end, so that others cannot cut this download short. The oldest read uses it.
         try {
             while (rest.remaining() > 0 || !reads.isEmpty()) {
@@ -116,20 +122,23 @@ public final class StoredReader implements ExtentDecoder.Source {
                     }
                     startRead(rest, reads);
                 }
-                while (rest.remaining() > 0 && !rest.isNextCold() && reads.size() < CALLS_AHEAD && budget.takeSpare()) {
+                while (rest.remaining() > 0
+                        && !rest.isNextCold()
+                        && reads.size() < CALLS_AHEAD
+                        && budget.takeSpare(user)) {
                     startRead(rest, reads);
                 }
                 reads.peek().transferTo(sink);
                 int pieces = reads.remove().pieces();
-                budget.release(reads.isEmpty() ? pieces - 1 : pieces);
+                budget.release(user, reads.isEmpty() ? pieces - 1 : pieces);
             }
         } finally {
             if (reads.isEmpty()) {
-                budget.release(1);
+                budget.release(user, 1);
             }
             for (PendingRead read : reads) {
                 read.cancel();
-                budget.release(read.pieces());
+                budget.release(user, read.pieces());
             }
         }
     }
@@ -177,7 +186,7 @@ public final class StoredReader implements ExtentDecoder.Source {
             channels.coldTier().transfer(volume, range, out);
             channels.coldTier().noteRead(volume, List.of(range));
         } finally {
-            channels.readBudget().release(pieces - 1);
+            channels.readBudget().release(user, pieces - 1);
         }
     }
 
@@ -186,7 +195,7 @@ public final class StoredReader implements ExtentDecoder.Source {
         int pieces = 1;
         while (pieces < max
                 && rest.remainingForOneRead() > (long) pieces * ReadBudget.PIECE_BYTES
-                && channels.readBudget().takeSpare()) {
+                && channels.readBudget().takeSpare(user)) {
             pieces++;
         }
         return pieces;

@@ -86,7 +86,10 @@ public final class Websites {
             Bucket bucket = registry.find(name)
                     .filter(found -> found.website().isPresent())
                     .orElseThrow(() -> new S3Exception(S3ErrorCode.NO_SUCH_WEBSITE_CONFIGURATION));
-            serve(exchange, bucket, bucket.website().orElseThrow());
+            serve(
+                    exchange,
+                    bucket.with(bucket.options().withUser(exchange.principal().name())),
+                    bucket.website().orElseThrow());
         } catch (S3Exception e) {
             throw e.code() == S3ErrorCode.NOT_MODIFIED ? e : new ErrorPage(e);
         }
