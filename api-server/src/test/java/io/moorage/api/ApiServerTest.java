@@ -2,7 +2,12 @@ package io.moorage.api;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.cluster.ResourceAccess;
@@ -31,20 +36,29 @@ import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.testkit.FreePorts;
+import java.io.OutputStream;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 /** An API server over HTTP, on a cluster that is simulated. */
 class ApiServerTest {
@@ -54,7 +68,61 @@ class ApiServerTest {
     private static final VolumeRef SYSTEM =
             new VolumeRef(VolumeRef.SYSTEM, VOLUME.group(), 2, Consistency.CONSISTENCY_QUORUM);
 
+    private static final String LOGIN = "Basic " + Base64.getEncoder().encodeToString("KEY:SECRET".getBytes(UTF_8));
+
     private final int port = FreePorts.one();
+    private final Logger auditLog = (Logger) LoggerFactory.getLogger("audit");
+    private final ListAppender<ILoggingEvent> audited = new ListAppender<>();
+
+    @BeforeEach
+    void listen() {
+        audited.list = new CopyOnWriteArrayList<>();
+        audited.start();
+        auditLog.setLevel(Level.INFO);
+        auditLog.addAppender(audited);
+    }
+
+    @AfterEach
+    void stopListening() {
+        auditLog.detachAppender(audited);
+        auditLog.setLevel(null);
+    }
+
+    private void awaitIncomplete(int status) {
+        await().atMost(Duration.ofMinutes(1)).until(() -> !audited.list.isEmpty());
+        assertThat(audited.list.get(0).getMessage()).contains("\"incomplete\":true", "\"status\":" + status);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 503", "1000, 499"})
+    void downloadThatEndsEarlyIsAuditedWithItsCause(int readableMib, int status) throws Exception {
+        EntryReader reader = fake(EntryReader.class, (proxy, method, arguments) -> switch (method.getName()) {
+            case "entry" ->
+                Entry.newBuilder()
+                        .setKey("k")
+                        .setKind(EntryKind.ENTRY_KIND_FILE)
+                        .setSize(1 << 30)
+                        .build();
+            case "close" -> null;
+            default -> {
+                for (int i = 0; i < readableMib; i++) {
+                    ((OutputStream) arguments[2]).write(new byte[1 << 20]);
+                }
+                throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, "no replica");
+            }
+        });
+        VolumeStore store = fake(VolumeStore.class, (proxy, method, arguments) -> Optional.of(reader));
+        try (ApiServer server = start(volume -> store, volume -> null)) {
+            try (Socket client = new Socket("127.0.0.1", port)) {
+                client.getOutputStream()
+                        .write(("GET /storage/volumes/v/files/k HTTP/1.1\r\nHost: localhost\r\nAuthorization: " + LOGIN
+                                        + "\r\n\r\n")
+                                .getBytes(UTF_8));
+                assertThat(client.getInputStream().readNBytes(2 << 20)).startsWith("HTTP/1.1 200".getBytes(UTF_8));
+            }
+            awaitIncomplete(status);
+        }
+    }
 
     @Test
     void streamSendsEachChangeOnceAlthoughTheClusterWasUnavailable() throws Exception {
@@ -84,6 +152,7 @@ class ApiServerTest {
                     .toList();
             assertThat(events)
                     .containsExactly("event: put", "id: 1-0", "event: put", "id: 2-0", "event: error", "id: 2-0");
+            awaitIncomplete(500);
         }
     }
 
@@ -142,7 +211,7 @@ class ApiServerTest {
                 null,
                 null,
                 null,
-                null,
+                new ApiConfig.Audit(null, true),
                 ApiConfig.S3.WITHOUT_PORT,
                 null,
                 null,
@@ -158,6 +227,7 @@ class ApiServerTest {
         VolumeSettings settings = fake(VolumeSettings.class, (proxy, method, arguments) -> switch (method.getName()) {
             case "find" -> Optional.empty();
             case "described" -> List.of();
+            case "mayBeEncrypted" -> false;
             case "rateLimits" -> RateLimits.NONE;
             default -> throw new UnsupportedOperationException(method.getName());
         });
@@ -176,7 +246,7 @@ class ApiServerTest {
 
     private HttpRequest.Builder request(String path) {
         return HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
-                .header("Authorization", "Basic " + Base64.getEncoder().encodeToString("KEY:SECRET".getBytes(UTF_8)));
+                .header("Authorization", LOGIN);
     }
 
     private static HttpResponse<String> send(HttpRequest request) throws Exception {

@@ -108,6 +108,10 @@ public final class Dispatcher implements ConsoleHost.Pages {
 
     private static void fail(Visit visit, Problem problem) {
         HttpExchange exchange = visit.exchange();
+        if (exchange.context().res().isCommitted()) {
+            // An error page would become the end of a download.
+            throw problem;
+        }
         if (visit.isByScript()) {
             problem.write(exchange.context(), exchange.requestId());
             // It would make the browser ask for a password by itself.

@@ -18,7 +18,6 @@ import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;
 import io.moorage.client.VolumeReplication;
 import io.moorage.client.VolumeStore;
-import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MetadataItem;
@@ -115,6 +114,7 @@ public final class FileWrites {
         EntryPath path = EntryPath.ofFile(exchange);
         FileOperations store = volumes.store(exchange, path.volume());
         String operation = exchange.query("op");
+        exchange.audit().setOperation(operation);
         switch (operation) {
             case "append" -> append(exchange, path, store);
             case "move", "copy" -> moveOrCopy(exchange, path, store, operation.equals("move"));
@@ -169,6 +169,7 @@ public final class FileWrites {
                     "the query parameter 'to' is missing: the key to " + (move ? "move" : "copy") + " to");
         }
         checkName("to", to);
+        exchange.audit().setTransfer(path.volume(), path.key(), path.volume(), to);
         Precondition source = EntityConditions.ofWrite(exchange.context());
         Precondition target = conditionOfTarget(exchange);
         TreeChange change;
@@ -239,6 +240,7 @@ public final class FileWrites {
     /** Deletes page by page, so it is not atomic. */
     private static void deleteTree(HttpExchange exchange, EntryPath path, FileOperations store) throws IOException {
         CallOptions call = exchange.onceInSteps(exchange.callOptions());
+        exchange.audit().addOption("recursive");
         long deleted = 0;
         long step = 0;
         TreeChange page;
@@ -249,6 +251,7 @@ public final class FileWrites {
                 if (deleted == 0) {
                     throw e;
                 }
+                exchange.audit().setIncomplete();
                 Problem problem = Problem.of(e).withPossibleEffect();
                 throw problem.status() == 503 ? problem.header("Retry-After", "1") : problem;
             }
@@ -332,14 +335,10 @@ public final class FileWrites {
         } catch (InvalidProtocolBufferException e) {
             throw Problem.invalid("the body must begin with a StandbyRequest: " + e.getMessage());
         }
-        try {
-            checkReplicatedKey(exchange, request.build());
-            byte[] response = replication.receive(request.build(), body).toByteArray();
-            exchange.context().contentType("application/x-protobuf").result(response);
-        } finally {
-            // The server closes a connection with unread data, and the sender would miss the answer.
-            ByteStreams.exhaust(ByteStreams.limit(body, 2L * StoreLimits.EXTENT_BYTES + MAX_STANDBY_REQUEST_BYTES));
-        }
+        exchange.audit().setOperation(request.getOperationCase().name().toLowerCase(Locale.ROOT));
+        checkReplicatedKey(exchange, request.build());
+        byte[] response = replication.receive(request.build(), body).toByteArray();
+        exchange.context().contentType("application/x-protobuf").result(response);
     }
 
     /** Applies the policy of the volume to the key that the other site changes, by the actions that S3 has for replication. */

@@ -80,9 +80,6 @@ public final class MountsApi {
             exchange.context().res().resetBuffer();
             auditRefusal(exchange, request, error.get());
             respond(exchange, refusal(error.get(), Reasons.of(e)), 0);
-        } finally {
-            // The server closes a connection with unread data, and the sender would miss the answer.
-            ByteStreams.exhaust(ByteStreams.limit(body, StoreLimits.MAX_MOUNT_WRITE_BYTES + 1L));
         }
     }
 

@@ -55,10 +55,8 @@ public final class AuditLog {
     /** Lines for the keys of one request that were not changed. One more line has the number of the others. */
     private static final int MAX_FAILED_KEYS = 10;
 
-    /** A key of a request for many. @param status 0: that of the request */
-    record Key(String volume, String key, String version, int status) {}
-
-    private record Line(String action, String path, String resource, String version, String rule, int status) {
+    private record Line(
+            String action, String operation, String path, String resource, String version, String rule, int status) {
         /** After a failure of the server, the change may have taken effect. */
         boolean hasNoEffect() {
             return status >= 400 && status < 500;
@@ -111,14 +109,20 @@ public final class AuditLog {
 
     /** Records a request that has its response, and each key of a request for many. */
     public void record(HttpExchange exchange) {
-        int status = exchange.context().statusCode();
+        AuditDetails details = exchange.audit();
+        int status = details.status == 0 ? exchange.outcome() : details.status;
         String method = exchange.context().req().getMethod();
         boolean logsSuccess = reads || !(exchange.isRoutine() || READING_METHODS.contains(method));
         if (!log.isInfoEnabled() || !(logsSuccess || isRefusal(status))) {
             return;
         }
-        Line own = line(exchange.authorizer(), method + " " + exchange.operation(), loggedPath(exchange), status);
-        if (exchange.auditedKeys().isEmpty()) {
+        Line own = line(
+                exchange.authorizer(),
+                method + " " + exchange.operation(),
+                details.operation,
+                loggedPath(exchange),
+                status);
+        if (details.keys.isEmpty()) {
             write(exchange, own, 0);
         }
         int failed = 0;
@@ -128,7 +132,10 @@ public final class AuditLog {
             }
         }
         if (failed > MAX_FAILED_KEYS) {
-            write(exchange, new Line(own.action, own.path, "", "", "", own.status), failed - MAX_FAILED_KEYS);
+            write(
+                    exchange,
+                    new Line(own.action, own.operation, own.path, "", "", "", own.status),
+                    failed - MAX_FAILED_KEYS);
         }
     }
 
@@ -137,16 +144,22 @@ public final class AuditLog {
         for (BatchedRequest file : exchange.batched()) {
             String path = isEncrypted.test(file.volume()) ? file.path("...") : file.path();
             lines.add(line(
-                    file.authorizer(), file.method() + " " + BatchedRequest.ROUTE, path, file.statusOr(own.status)));
+                    file.authorizer(),
+                    file.method() + " " + BatchedRequest.ROUTE,
+                    "",
+                    path,
+                    file.statusOr(own.status)));
         }
-        for (Key key : exchange.auditedKeys()) {
-            int status = key.status == 0 ? own.status : key.status;
-            String scope = key.volume + ":" + key.key;
+        for (AuditDetails.Key key : exchange.audit().keys) {
+            int status = key.status() == 0 ? own.status : key.status();
+            String scope = key.volume() + ":" + key.key();
             // The request remembers its first denial, which says nothing about its other keys.
             boolean isOwnRule = exchange.authorizer().lastDecision().allowed()
                     ? !isRefusal(status)
                     : isRefusal(status) && scope.equals(exchange.authorizer().lastScope());
-            lines.add(new Line(own.action, own.path, shown(scope), key.version, isOwnRule ? own.rule : "", status));
+            String operation = key.operation().isEmpty() ? own.operation : key.operation();
+            lines.add(new Line(
+                    own.action, operation, own.path, shown(scope), key.version(), isOwnRule ? own.rule : "", status));
         }
         return lines;
     }
@@ -155,11 +168,17 @@ public final class AuditLog {
         return status == UNAUTHORIZED || status == FORBIDDEN;
     }
 
-    private Line line(Authorizer authorizer, String action, String path, int status) {
+    private Line line(Authorizer authorizer, String action, String operation, String path, int status) {
         String scope = authorizer.lastScope();
         String resource = shown(scope);
         return new Line(
-                action, path, resource, "", authorizer.lastDecision().rule().replace(scope, resource), status);
+                action,
+                operation,
+                path,
+                resource,
+                "",
+                authorizer.lastDecision().rule().replace(scope, resource),
+                status);
     }
 
     private String shown(String scope) {
@@ -169,7 +188,8 @@ public final class AuditLog {
 
     private void write(HttpExchange exchange, Line line, int omittedKeys) {
         Principal principal = exchange.authorizer().principal();
-        int maxBytes = line.hasNoEffect() ? MAX_FAILED_FIELD_BYTES : MAX_FIELD_BYTES;
+        AuditDetails details = exchange.audit();
+        int maxBytes = line.hasNoEffect() && !details.isIncomplete ? MAX_FAILED_FIELD_BYTES : MAX_FIELD_BYTES;
         StringBuilder json = new StringBuilder(512).append('{');
         appendField(json, "time", Instant.now().toString(), maxBytes);
         appendField(json, "request", exchange.requestId(), maxBytes);
@@ -179,8 +199,15 @@ public final class AuditLog {
         appendField(json, "action", line.action, maxBytes);
         appendField(json, "path", line.path, maxBytes);
         appendField(json, "resource", line.resource, maxBytes);
-        if (!line.version.isEmpty()) {
-            appendField(json, "version", line.version, MAX_FAILED_FIELD_BYTES);
+        appendIfPresent(json, "version", line.version, MAX_FAILED_FIELD_BYTES);
+        appendIfPresent(json, "operation", line.operation, maxBytes);
+        if (!details.options.isEmpty()) {
+            appendField(json, "options", String.join(",", details.options), maxBytes);
+        }
+        appendIfPresent(json, "source", shown(details.source), maxBytes);
+        appendIfPresent(json, "target", shown(details.target), maxBytes);
+        if (details.isIncomplete) {
+            json.append("\"incomplete\":true,");
         }
         json.append("\"allowed\":").append(!isRefusal(line.status)).append(',');
         appendField(json, "rule", line.rule, maxBytes);
@@ -188,6 +215,12 @@ public final class AuditLog {
             json.append("\"omittedKeys\":").append(omittedKeys).append(',');
         }
         log.info(json.append("\"status\":").append(line.status).append('}').toString());
+    }
+
+    private static void appendIfPresent(StringBuilder line, String name, String text, int maxBytes) {
+        if (!text.isEmpty()) {
+            appendField(line, name, text, maxBytes);
+        }
     }
 
     /** Appends a field and a comma. The client waits for the line, and an ObjectMapper takes several times as long. */

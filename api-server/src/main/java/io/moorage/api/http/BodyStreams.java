@@ -2,6 +2,7 @@ package io.moorage.api.http;
 
 import io.moorage.api.errors.Problem;
 import io.moorage.protocol.BulkCrypto;
+import jakarta.servlet.ServletRequest;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -14,6 +15,25 @@ import java.util.function.LongSupplier;
 /** Streams that check a request body while it is read. Not thread-safe. */
 final class BodyStreams {
     private BodyStreams() {}
+
+    /** A body that its sender holds back for {@code 100 Continue}. The first read asks for it, so an earlier refusal saves the transfer. */
+    static final class ExpectedInputStream extends InputStream {
+        private final ServletRequest request;
+
+        ExpectedInputStream(ServletRequest request) {
+            this.request = request;
+        }
+
+        @Override
+        public int read() throws IOException {
+            return request.getInputStream().read();
+        }
+
+        @Override
+        public int read(byte[] target, int offset, int length) throws IOException {
+            return request.getInputStream().read(target, offset, length);
+        }
+    }
 
     /** A request body whose end is reached only if its SHA-256 is the one that was signed. */
     static final class SignedInputStream extends DigestInputStream {

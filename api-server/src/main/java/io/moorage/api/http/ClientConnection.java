@@ -92,8 +92,10 @@ public record ClientConnection(String address, boolean isSecure, String tlsVersi
         List<String> protocols = elements(request, "X-Forwarded-Proto");
         List<String> addresses = elements(request, "X-Forwarded-For");
         for (int i = 0; i < addresses.size(); i++) {
+            // Counts from the end, because a client can invent the beginning of both lists.
             // Many proxies replace the protocol instead of appending to it: then it is that of the first hop.
-            String protocol = protocols.isEmpty() ? "" : protocols.get(Math.min(i, protocols.size() - 1));
+            String protocol =
+                    protocols.isEmpty() ? "" : protocols.get(Math.max(0, protocols.size() - addresses.size() + i));
             hops.add(new Hop(withoutPort(addresses.get(i)), protocol));
         }
         return hops;

@@ -1,8 +1,6 @@
 package io.moorage.api.http;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.google.common.io.ByteStreams;
-import com.google.common.primitives.Longs;
 import io.javalin.http.Context;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.limits.RequestAllowance;
@@ -35,11 +33,6 @@ public final class HttpExchange {
             Set.of("application/x-www-form-urlencoded", "multipart/form-data", "text/plain");
     private static final Duration MAX_WAIT = Duration.ofSeconds(60);
     private static final List<String> STATE_PARAMETERS = List.of("snapshot", "at", "asOf");
-    private static final int MAX_DISCARDED_BYTES = 8 << 20;
-    /** More than one part of an upload by the AWS tools, which has 8 MiB. */
-    private static final int MAX_DISCARDED_UPLOAD_BYTES = 16 << 20;
-    /** Clients commonly send bodies up to this size without {@code Expect: 100-continue}. */
-    private static final int SHORT_BODY_BYTES = 1 << 20;
     /** The answer to a write is not paced up to this size, like headers. */
     private static final int FREE_ANSWER_BYTES = 1024;
 
@@ -47,11 +40,13 @@ public final class HttpExchange {
 
     private final Context context;
     private final String requestId;
-    private boolean isBodyOpen;
     private final RequestPipeline pipeline;
     private final RequestAllowance allowance;
     private final List<BatchedRequest> batched = new ArrayList<>();
-    private final List<AuditLog.Key> auditedKeys = new ArrayList<>();
+    private final AuditDetails audit = new AuditDetails();
+
+    /** The status of the failure that ended a read after its response had begun; 0 if there was none. */
+    private int lateStatus;
 
     /** The client for which the request occupies a slot; null until the sender is known. */
     private String slotOwner;
@@ -194,11 +189,25 @@ public final class HttpExchange {
 
     /** Like {@link #auditKey(String, String, int)}, for a request that names a version of the key. */
     public void auditVersion(String volume, String key, String version, int status) {
-        auditedKeys.add(new AuditLog.Key(volume, key, version, status));
+        audit.keys.add(new AuditDetails.Key(volume, key, version, "", status));
     }
 
-    List<AuditLog.Key> auditedKeys() {
-        return auditedKeys;
+    public AuditDetails audit() {
+        return audit;
+    }
+
+    /** Records a failure after the response has begun. A change keeps its status, because it took effect before it was answered. */
+    public void setCutShort(int status) {
+        audit.setIncomplete();
+        if (lateStatus == 0 && (isRoutine || isGet())) {
+            lateStatus = status;
+        }
+        InternalRequest.forwarderOf(this).ifPresent(outer -> outer.setCutShort(status));
+    }
+
+    /** The status for logs and metrics; see {@link #setCutShort}. */
+    int outcome() {
+        return lateStatus == 0 ? context.statusCode() : lateStatus;
     }
 
     /** Gives a file of a batch its line in the audit log. */
@@ -229,14 +238,17 @@ public final class HttpExchange {
         return allowance.pace(ResponseBody.of(context));
     }
 
-    /** Applies the rate limits to a response that the handler has left in memory, which Javalin would send at once. */
+    /**
+     * Applies the rate limits to a response that the handler has left in memory. Javalin would send it at once, and after the request has
+     * left its slot. So a long response is sent here too: a slow reader would otherwise keep its memory and a thread without any limit.
+     */
     void paceResult() throws IOException {
         InputStream result = context.resultInputStream();
         int length = result == null ? 0 : result.available();
         if (length <= (isGet() ? 0 : FREE_ANSWER_BYTES)) {
             return;
         }
-        if (allowance.beginResponse(length, isGet())) {
+        if (allowance.beginResponse(length, isGet()) && length <= Listener.BUFFER_BYTES) {
             allowance.moved(length);
         } else {
             context.res().setContentLength(length);
@@ -246,33 +258,6 @@ public final class HttpExchange {
 
     private boolean isGet() {
         return context.req().getMethod().equals("GET");
-    }
-
-    /** Reads the rest of a short body that is on its way, so that its sender gets the refusal instead of a reset connection. */
-    void discardShortBody() {
-        long length = bodyLength();
-        if (length > 0 && length <= SHORT_BODY_BYTES && context.header("Expect") == null) {
-            discardBody();
-        }
-    }
-
-    /** Like {@link #discardShortBody}, for an upload that was refused halfway. Python's clients read no answer while they send. */
-    void discardBegunBody() {
-        Long decoded = Longs.tryParse(header("x-amz-decoded-content-length"));
-        long length = decoded != null ? decoded : context.req().getContentLengthLong();
-        if (isBodyOpen && length > 0 && length <= MAX_DISCARDED_UPLOAD_BYTES) {
-            discardBody();
-        }
-    }
-
-    private void discardBody() {
-        try {
-            InputStream body = new BodyStreams.PacedInputStream(
-                    context.req().getInputStream(), pipeline.minBytesPerSecond, () -> 0);
-            ByteStreams.exhaust(ByteStreams.limit(body, MAX_DISCARDED_UPLOAD_BYTES));
-        } catch (IOException e) {
-            context.header("Connection", "close");
-        }
     }
 
     /** Address and protocol of the client, also behind trusted proxies. */
@@ -290,9 +275,11 @@ public final class HttpExchange {
 
     /** The body. Reading fails if it arrives more slowly than {@code limits.min-bytes-per-second}. */
     public InputStream bodyStream() throws IOException {
-        isBodyOpen = true;
+        InputStream sent = context.header("Expect") == null
+                ? context.req().getInputStream()
+                : new BodyStreams.ExpectedInputStream(context.req());
         InputStream body = new BodyStreams.PacedInputStream(
-                allowance.pace(context.req().getInputStream()), pipeline.minBytesPerSecond, allowance::waitedNanos);
+                allowance.pace(sent), pipeline.minBytesPerSecond, allowance::waitedNanos);
         return bodySha256 == null ? body : new BodyStreams.SignedInputStream(body, bodySha256);
     }
 
@@ -329,10 +316,6 @@ public final class HttpExchange {
     public void withBody(int maxBytes, BodyHandler handler) throws IOException {
         long announced = context.req().getContentLengthLong();
         if (announced > maxBytes) {
-            // Closing a connection with unread data resets it, and the client may miss the answer (RFC 9112, 9.6).
-            if (announced <= MAX_DISCARDED_BYTES && context.header("Expect") == null) {
-                bodyStream().transferTo(OutputStream.nullOutputStream());
-            }
             throw tooLarge(announced + "", maxBytes);
         }
         byte[] body = readWhole(bodyStream(), maxBytes);
@@ -374,6 +357,7 @@ public final class HttpExchange {
         if (given.size() > 1) {
             throw Problem.invalid(String.join(" and ", given) + " exclude each other; give one of them");
         }
+        given.forEach(audit::addOption);
         return given.stream().findFirst();
     }
 
@@ -433,6 +417,7 @@ public final class HttpExchange {
             return false;
         }
         if (value.isEmpty() || value.equals("true")) {
+            audit.addOption(name);
             return true;
         }
         throw Problem.invalid(name + " '" + value + "' must be true or false");

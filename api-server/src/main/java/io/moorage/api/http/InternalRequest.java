@@ -34,6 +34,7 @@ import org.slf4j.MDC;
 public final class InternalRequest extends HttpServletRequestWrapper {
     private static final String SENDER = "io.moorage.sender";
     private static final String CAPTURED = "io.moorage.captured";
+    private static final String FORWARDER = "io.moorage.forwarder";
     private static final String EDIT = "io.moorage.edit";
     private static final List<String> CLIENT_HEADERS =
             List.of("Forwarded", "X-Forwarded-For", "X-Forwarded-Proto", "User-Agent", "Referer");
@@ -69,6 +70,11 @@ public final class InternalRequest extends HttpServletRequestWrapper {
     /** Whether the response to a request stays in memory, as {@link #capture} has it. */
     static boolean isCaptured(Context context) {
         return context.req().getAttribute(CAPTURED) != null;
+    }
+
+    /** Returns the browser's request, if {@link #forward} shares its response with this one. */
+    static Optional<HttpExchange> forwarderOf(HttpExchange exchange) {
+        return Optional.ofNullable((HttpExchange) exchange.context().req().getAttribute(FORWARDER));
     }
 
     /** Marks a PutObject or CopyObject as a change of the present object, which keeps what S3 would reset. */
@@ -120,6 +126,7 @@ public final class InternalRequest extends HttpServletRequestWrapper {
 
     /** Runs the request in this thread, and streams its response to the browser. */
     public void forward(HttpExchange outer) throws IOException {
+        attributes.put(FORWARDER, outer);
         run(outer, outer.context().res());
     }
 

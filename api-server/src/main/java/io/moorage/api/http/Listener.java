@@ -24,7 +24,6 @@ import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 import org.eclipse.jetty.server.Connector;
-import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.ProxyConnectionFactory;
@@ -54,10 +53,9 @@ public final class Listener {
 
     static final int BUFFER_BYTES = 64 * 1024;
 
-    /** Bounds for the size of a pool of platform threads. */
+    /** Of a pool of platform threads, which starts them only when they are needed. */
     private static final int MIN_POOL_SIZE = 400;
 
-    private static final int MAX_POOL_SIZE = 4096;
     /** For Jetty's selectors, for probes, and for refusing requests. */
     private static final int SPARE_THREADS = 64;
     /** Before JEP 491 a virtual thread that blocks in a monitor also blocks its carrier thread. */
@@ -139,8 +137,7 @@ public final class Listener {
             // Every slot of REST and S3 needs a thread. Otherwise one client's slow requests take all threads, and the
             // others queue.
             int threads = 2 * SharedLimit.withReserve(config.limits().concurrentRequests()) + SPARE_THREADS;
-            javalin.jetty.threadPool =
-                    new QueuedThreadPool(Math.max(MIN_POOL_SIZE, Math.min(MAX_POOL_SIZE, threads)), 8);
+            javalin.jetty.threadPool = new QueuedThreadPool(Math.max(MIN_POOL_SIZE, threads), 8);
         }
         // Keys may contain what Jetty calls ambiguous (%2F, %2E). Handlers decode the raw path themselves.
         javalin.jetty.modifyServletContextHandler(
@@ -148,8 +145,8 @@ public final class Listener {
         javalin.jetty.modifyServletContextHandler(handler -> handler.setSessionHandler(new NoSessions()));
         javalin.jetty.modifyServer(jetty -> {
             jetty.setStopTimeout(config.server().shutdownSeconds() * 1000L);
-            // Removes Javalin's StatisticsHandler, whose figures nothing reads.
-            jetty.setHandler((Handler) null);
+            // Replaces Javalin's StatisticsHandler, whose figures nothing reads.
+            jetty.setHandler(new UnreadBodies(config.limits().minBytesPerSecond()));
         });
     }
 
@@ -168,8 +165,8 @@ public final class Listener {
         // buffer.
         factory.setInputBufferSize(64 * 1024);
         ServerConnector connector = tls == null
-                ? new ServerConnector(jetty, factory)
-                : new ServerConnector(jetty, tls(tls, false, http), factory);
+                ? new ClientConnector(jetty, factory)
+                : new ClientConnector(jetty, tls(tls, false, http), factory);
         List<IpRange> proxies = config.server().trustedProxies();
         if (!proxies.isEmpty()) {
             connector.addFirstConnectionFactory(new TrustedProxies(proxies));

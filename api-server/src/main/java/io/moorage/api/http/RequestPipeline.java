@@ -44,7 +44,7 @@ import org.slf4j.MDC;
  *       ({@link RequestAllowance}).
  *   <li>The handler reads the body within the limits of {@link HttpExchange}, and answers.
  *   <li>An exception becomes the front end's error document. If the response has begun, the connection is closed instead, so that
- *       no client takes a truncated body for a complete one.
+ *       no client takes a truncated body for a complete one. {@link UnreadBodies} discards the rest of a refused upload.
  *   <li>Duration and status go to the metrics, to the {@link AuditLog} and, if {@code log.access} is on, to the access log.
  * </ol>
  *
@@ -55,6 +55,9 @@ public final class RequestPipeline {
     private static final Logger ACCESS = LoggerFactory.getLogger("access");
     private static final String HANDLED = "answered";
     private static final int MAX_BUFFERED_KIB = 64 * 1024;
+
+    /** The status in logs and metrics of a download whose client closed the connection. It is never sent; nginx logs the same. */
+    private static final int CLIENT_LEFT = 499;
 
     /**
      * Response headers that an error keeps. All others describe what the handler could not send after all, and clients would apply them
@@ -197,24 +200,23 @@ public final class RequestPipeline {
             exchange.paceResult();
         } catch (LimitExceededException e) {
             isLimited = true;
-            exchange.discardShortBody();
             answer(
                     exchange,
                     frontEnd.rateLimited(Reasons.of(e)).header("Retry-After", Long.toString(e.retryAfterSeconds())));
         } catch (HttpError e) {
-            if (e.status() == 403 && !exchange.authorizer().principal().users().isEmpty()) {
-                exchange.discardShortBody();
-            }
             answer(exchange, e);
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_INTERNAL) {
                 LOG.error("request failed because of a bug", e);
-            } else if (e.code() == ErrorCode.ERROR_CODE_DISK_FULL || e.code() == ErrorCode.ERROR_CODE_QUOTA_EXCEEDED) {
-                exchange.discardBegunBody();
             }
             answer(exchange, clusterError(e));
         } catch (EofException e) {
             LOG.debug("client closed the connection: {}", e.toString());
+            if (context.res().isCommitted()) {
+                exchange.setCutShort(CLIENT_LEFT);
+            } else {
+                answer(exchange, bodyError(e));
+            }
             closeConnection(context);
         } catch (UncheckedIOException e) {
             answer(exchange, bodyError(e.getCause()));
@@ -230,10 +232,10 @@ public final class RequestPipeline {
                 slots.leave();
             }
             allowance.finish(
-                    isLimited ? Outcome.LIMITED : context.statusCode() == 403 ? Outcome.FORBIDDEN : Outcome.ANSWERED);
+                    isLimited ? Outcome.LIMITED : exchange.outcome() == 403 ? Outcome.FORBIDDEN : Outcome.ANSWERED);
             long nanos = System.nanoTime() - start;
             if (traffic != Traffic.UNCOUNTED) {
-                allowance.measure(context.statusCode() >= 500, traffic == Traffic.MAY_WAIT, nanos);
+                allowance.measure(exchange.outcome() >= 500, traffic == Traffic.MAY_WAIT, nanos);
             }
             record(exchange, nanos);
             MDC.remove("request");
@@ -289,15 +291,17 @@ public final class RequestPipeline {
     /** The body ended early, came too slowly, or the connection broke. */
     private HttpError bodyError(IOException e) {
         return frontEnd.error(
-                e.getCause() instanceof TimeoutException
-                        ? FrontEnd.Failure.BODY_TOO_SLOW
-                        : FrontEnd.Failure.BODY_INCOMPLETE);
+                        e.getCause() instanceof TimeoutException
+                                ? FrontEnd.Failure.BODY_TOO_SLOW
+                                : FrontEnd.Failure.BODY_INCOMPLETE)
+                .header("Connection", "close");
     }
 
     private static void answer(HttpExchange exchange, HttpError error) {
         Context context = exchange.context();
         if (context.res().isCommitted()) {
             LOG.warn("the answer to {} was cut short: {}", exchange.operation(), error.getMessage());
+            exchange.setCutShort(error.status());
             closeConnection(context);
             return;
         }
@@ -318,10 +322,9 @@ public final class RequestPipeline {
     }
 
     private void record(HttpExchange exchange, long nanos) {
-        Context context = exchange.context();
         frontEnd.requestTimer()
                 .tags(frontEnd.metricTags(exchange))
-                .tag("status", Integer.toString(context.statusCode()))
+                .tag("status", Integer.toString(exchange.outcome()))
                 .register(metrics)
                 .record(nanos, TimeUnit.NANOSECONDS);
         audit.record(exchange);
@@ -331,7 +334,7 @@ public final class RequestPipeline {
                     exchange.client().address(),
                     frontEnd.accessLogName(exchange),
                     audit.loggedPath(exchange),
-                    context.statusCode(),
+                    exchange.outcome(),
                     nanos / 1_000_000);
         }
     }

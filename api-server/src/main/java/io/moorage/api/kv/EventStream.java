@@ -27,12 +27,14 @@ final class EventStream {
      */
     private static final long MAX_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    private final HttpExchange exchange;
     private final Context context;
     private final OutputStream out;
     private final long startNanos = System.nanoTime();
     private long lastEventNanos = startNanos;
 
     EventStream(HttpExchange exchange) throws IOException {
+        this.exchange = exchange;
         context = exchange.context();
         out = exchange.responseStream(RequestAllowance.UNKNOWN_LENGTH);
         context.contentType("text/event-stream; charset=utf-8");
@@ -84,7 +86,9 @@ final class EventStream {
         if (e.code() == ErrorCode.ERROR_CODE_UNAVAILABLE) {
             return true;
         }
-        send("error", position, Problem.of(e).body(context.req().getRequestURI(), ""));
+        Problem problem = Problem.of(e);
+        exchange.setCutShort(problem.status());
+        send("error", position, problem.body(context.req().getRequestURI(), ""));
         out.flush();
         return false;
     }

@@ -153,6 +153,7 @@ public final class KeysApi {
         EntryPath path = EntryPath.ofKey(exchange);
         Kv kv = volumes.keys(exchange, path.volume());
         String operation = exchange.query("op");
+        exchange.audit().setOperation(operation);
         if (path.key().isEmpty()) {
             if (!operation.equals("txn")) {
                 throw Problem.invalid("op '" + operation + "' must be txn; of a key, cas or increment");

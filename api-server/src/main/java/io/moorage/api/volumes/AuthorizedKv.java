@@ -26,7 +26,6 @@ import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.TransactResult;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -131,7 +130,11 @@ final class AuthorizedKv implements Kv {
     public Cas compareAndSwap(Compare expected, ByteString value, KvPutOptions options, CallOptions call) {
         check(KvOperations.put(expected.getKey(), value, options));
         check(expected.getKey(), Permission.WRITE, true);
-        return kv.get().compareAndSwap(expected, value, options, call);
+        Cas cas = kv.get().compareAndSwap(expected, value, options, call);
+        if (!cas.swapped()) {
+            exchange.audit().setConditionFailed();
+        }
+        return cas;
     }
 
     @Override
@@ -169,20 +172,32 @@ final class AuthorizedKv implements Kv {
             }
             throw e;
         }
-        account((result.getTransact().getSucceeded() ? transact.getSuccessList() : transact.getOtherwiseList())
-                .stream());
+        boolean hasSucceeded = result.getTransact().getSucceeded();
+        int written = account((hasSucceeded ? transact.getSuccessList() : transact.getOtherwiseList()).stream());
+        if (!hasSucceeded && written == 0) {
+            exchange.audit().setConditionFailed();
+        }
         return result;
     }
 
-    private void account(Stream<KvOperation> operations) {
-        List<String> written = operations
-                .map(operation -> operation.getPut().getKey()
-                        + operation.getDelete().getKey()
-                        + operation.getIncrement().getKey())
-                .filter(key -> !key.isEmpty())
-                .toList();
-        written.forEach(key -> exchange.auditKey(volume, key));
-        exchange.chargeOnCredit(written.size() - 1);
+    /** Returns the number of writes among the operations. */
+    private int account(Stream<KvOperation> operations) {
+        int written = 0;
+        for (KvOperation operation : operations.toList()) {
+            String key = operation.getPut().getKey()
+                    + operation.getDelete().getKey()
+                    + operation.getIncrement().getKey();
+            if (!key.isEmpty()) {
+                exchange.audit()
+                        .addKey(
+                                volume,
+                                key,
+                                operation.hasPut() ? "put" : operation.hasDelete() ? "delete" : "increment");
+                written++;
+            }
+        }
+        exchange.chargeOnCredit(written - 1);
+        return written;
     }
 
     /** Checks access to all keys of a lease: keeping it alive or revoking it affects each of them. */
@@ -215,7 +230,7 @@ final class AuthorizedKv implements Kv {
         checkLease(lease, Permission.DELETE);
         kv.get()
                 .lease(lease, CallOptions.DEFAULT)
-                .ifPresent(view -> view.keys().forEach(key -> exchange.auditKey(volume, key)));
+                .ifPresent(view -> view.keys().forEach(key -> exchange.audit().addKey(volume, key, "delete")));
         return kv.get().revoke(lease, call);
     }
 

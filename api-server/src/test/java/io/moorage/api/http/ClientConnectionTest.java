@@ -37,6 +37,14 @@ class ClientConnectionTest {
     }
 
     @Test
+    void aProtocolThatTheClientInventedIsIgnored() {
+        Map<String, String> headers = Map.of("X-Forwarded-For", "192.0.2.1", "X-Forwarded-Proto", "https, http");
+        assertThat(ClientConnection.of(FakeRequest.of("GET", "10.0.0.1", headers), PROXIES)
+                        .isSecure())
+                .isFalse();
+    }
+
+    @Test
     void headerThatTheProxyExtendsWinsOverOneThatItPassesOn() {
         Map<String, String> headers = Map.of("X-Forwarded-For", "192.0.2.1", "Forwarded", "for=127.0.0.1;proto=https");
         assertThat(ClientConnection.of(FakeRequest.of("GET", "10.0.0.1", headers), PROXIES))

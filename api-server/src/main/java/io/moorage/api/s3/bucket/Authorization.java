@@ -118,6 +118,7 @@ public final class Authorization {
 
     private void checkBypass(S3Exchange exchange, Bucket bucket, String key) {
         if (bypassesGovernance(exchange)) {
+            exchange.http().audit().addOption("bypassGovernance");
             check(exchange, bucket, key, BYPASS_GOVERNANCE, Optional.empty());
         }
     }

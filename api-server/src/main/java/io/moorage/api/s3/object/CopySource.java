@@ -77,6 +77,9 @@ public record CopySource(Bucket bucket, String key, Optional<String> version) {
     /** @throws S3Exception InvalidArgument, NoSuchBucket, AccessDenied */
     public static CopySource of(S3Exchange exchange, Authorization authorization) {
         Address address = Address.parse(exchange.header(HEADER).orElseThrow());
+        exchange.http()
+                .audit()
+                .setTransfer(address.bucket(), address.key(), exchange.target().bucket(), exchange.key());
         Bucket bucket = authorization.require(exchange, address.bucket());
         CopySource source = bucket.snapshotPath(exchange, address.key())
                 .filter(path -> !path.key().isEmpty())

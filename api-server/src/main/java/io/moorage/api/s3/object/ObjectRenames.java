@@ -26,6 +26,7 @@ public final class ObjectRenames {
 
     public void rename(S3Exchange exchange, Bucket bucket) {
         String source = source(exchange, bucket);
+        exchange.http().audit().setTransfer(bucket.name(), source, bucket.name(), exchange.key());
         authorization.checkGet(exchange, bucket, source, Optional.empty());
         authorization.checkDelete(exchange, bucket, source, Optional.empty());
         if (source.endsWith("/") || exchange.key().endsWith("/")) {

@@ -135,6 +135,7 @@ public final class ObjectSettings {
     public void putLegalHold(S3Exchange exchange, Bucket bucket) throws IOException {
         ObjectLockConfiguration.checkEnabled(bucket);
         boolean hold = legalHold(body(exchange));
+        exchange.http().audit().setOperation(hold ? "hold" : "release");
         StoredObject object = ObjectLookup.find(exchange, bucket);
         bucket.store().versions().setLegalHold(object.entry().getKey(), version(object), hold, bucket.options());
         exchange.respond(200);
