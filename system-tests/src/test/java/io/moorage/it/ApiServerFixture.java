@@ -39,6 +39,9 @@ public class ApiServerFixture implements AutoCloseable {
     final TestUsers users = new TestUsers();
     final ApiServer server;
 
+    /** Null unless {@link Nginx#IS_BEFORE_FIXTURES}. */
+    private final Nginx proxy;
+
     /** Starts an API server without an audit log. @param nodes a client of the storage nodes; is not closed */
     public ApiServerFixture(MoorageClient nodes, GroupId home) throws Exception {
         this(nodes, home, LIMITS, new ApiConfig.Audit("/dev/null", false));
@@ -69,6 +72,19 @@ public class ApiServerFixture implements AutoCloseable {
         plane = new KubernetesControlPlane(connection, client);
         plane.start();
         server = server(plane, client, users, limits, audit);
+        proxy = Nginx.IS_BEFORE_FIXTURES ? Nginx.before(server.port()) : null;
+    }
+
+    /** Returns the settings of a loopback port, which trusts nginx if the fixtures have one. */
+    static ApiConfig.Server listening(int port, int shutdownSeconds) {
+        return Nginx.IS_BEFORE_FIXTURES
+                ? new ApiConfig.Server(
+                        "127.0.0.1",
+                        port,
+                        shutdownSeconds,
+                        null,
+                        List.of(IpRange.parse("127.0.0.1").orElseThrow()))
+                : ApiConfig.Server.local(port, shutdownSeconds);
     }
 
     private static StorageCluster storageCluster(int nodes) {
@@ -107,7 +123,7 @@ public class ApiServerFixture implements AutoCloseable {
         int port = FreePorts.one();
         ApiServer server = new ApiServer(
                 new ApiConfig(
-                        ApiConfig.Server.local(port, 3),
+                        listening(port, 3),
                         null,
                         new ApiConfig.Metrics("127.0.0.1", -1),
                         new ApiConfig.Health("127.0.0.1", -1),
@@ -149,11 +165,14 @@ public class ApiServerFixture implements AutoCloseable {
     }
 
     public String url() {
-        return "http://127.0.0.1:" + server.port();
+        return "http://127.0.0.1:" + (proxy == null ? server.port() : proxy.port());
     }
 
     @Override
     public void close() {
+        if (proxy != null) {
+            proxy.close();
+        }
         server.close();
         plane.close();
         client.close();

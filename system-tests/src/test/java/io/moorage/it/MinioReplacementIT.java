@@ -2,15 +2,10 @@ package io.moorage.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.google.common.base.Splitter;
 import com.google.common.collect.ObjectArrays;
 import io.moorage.protocol.tls.PeerRole;
-import io.moorage.testkit.FreePorts;
 import io.moorage.testkit.TestCertificates;
-import java.io.File;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,16 +24,10 @@ class MinioReplacementIT {
     @TempDir
     Path directory;
 
-    private final int proxyPort = FreePorts.one();
+    private Nginx proxy;
 
     @Test
     void servesWithMiniosSettingsBehindTheProxyOfTheManual() throws Exception {
-        Optional<Path> nginx = Splitter.on(File.pathSeparator)
-                .splitToStream(System.getenv("PATH") + File.pathSeparator + "/usr/sbin")
-                .map(each -> Path.of(each, "nginx"))
-                .filter(Files::isExecutable)
-                .findFirst();
-        assumeTrue(nginx.isPresent(), "nginx is not installed");
         String page = Files.readString(Path.of("../docs/how-to/run-one-container.md"));
         try (ServeProcess server = new ServeProcess(Files.createDirectory(directory.resolve("a b#%(c)")))) {
             server.verb = "server";
@@ -56,7 +45,10 @@ class MinioReplacementIT {
             assertThat(server.output()).contains("MINIO_PROMETHEUS_AUTH_TYPE has no effect");
             server.moorage(0, "ls", "private:");
 
-            Process proxy = startProxy(nginx.get(), page, server);
+            proxy = new Nginx(
+                    List.of(server.port),
+                    server.s3Port,
+                    Optional.of(new TestCertificates().issue(directory, PeerRole.API)));
             try {
                 await().atMost(Duration.ofMinutes(1))
                         .untilAsserted(() -> assertThat(curl("s3.example.org/minio/health/live"))
@@ -65,9 +57,9 @@ class MinioReplacementIT {
                 assertThat(curl("console.example.org/", "--header", "Accept: text/html"))
                         .contains("Location: console/");
                 assertThat(curl("console.example.org/console/sign-in")).startsWith("HTTP/1.1 200");
-                assertThat(curl("other.example.org/private/a")).contains(" 403 ", "--s3-domain other.example.org");
+                assertThat(curl("other.example.org/s3/private/a")).contains(" 403 ", "--s3-domain other.example.org");
             } finally {
-                proxy.destroyForcibly().waitFor();
+                proxy.close();
             }
         }
     }
@@ -102,30 +94,6 @@ class MinioReplacementIT {
                 .contains("Access-Control-Allow-Origin: *");
     }
 
-    private Process startProxy(Path nginx, String page, ServeProcess server) throws IOException {
-        int from = page.indexOf("```nginx\n") + "```nginx\n".length();
-        String block = page.substring(from, page.indexOf("```", from))
-                .replace("listen 443", "listen 127.0.0.1:" + proxyPort)
-                .replace(":8000;", ":" + server.port + ";")
-                .replace(":9000;", ":" + server.s3Port + ";")
-                .replace(
-                        "/etc/ssl/moorage",
-                        new TestCertificates().issue(directory, PeerRole.API).toString());
-        Path config = Files.writeString(directory.resolve("nginx.conf"), """
-                daemon off; master_process off; pid nginx.pid; error_log stderr;
-                events {}
-                http {
-                  access_log off;
-                  client_body_temp_path nginx; proxy_temp_path nginx; fastcgi_temp_path nginx; uwsgi_temp_path nginx; scgi_temp_path nginx;
-                  %s
-                }
-                """.formatted(block));
-        return new ProcessBuilder(nginx.toString(), "-p", directory.toString(), "-c", config.toString(), "-e", "stderr")
-                .redirectErrorStream(true)
-                .redirectOutput(directory.resolve("nginx.log").toFile())
-                .start();
-    }
-
     private String signed(ServeProcess server, String url, String... options) throws Exception {
         return curl(
                 url,
@@ -147,10 +115,9 @@ class MinioReplacementIT {
         List<String> command =
                 new ArrayList<>(List.of("curl", "--silent", "--show-error", "--include", "--insecure", "--http1.1"));
         command.addAll(List.of(
-                "--max-time", "60", "--noproxy", "*", "--connect-to", "::127.0.0.1:" + proxyPort, "https://" + url));
+                "--max-time", "60", "--noproxy", "*", "--connect-to", "::127.0.0.1:" + proxy.port(), "https://" + url));
         command.addAll(List.of(options));
         Process curl = new ProcessBuilder(command).redirectErrorStream(true).start();
-        return new String(curl.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
-                + Files.readString(directory.resolve("nginx.log"));
+        return new String(curl.getInputStream().readAllBytes(), StandardCharsets.UTF_8) + proxy.log();
     }
 }

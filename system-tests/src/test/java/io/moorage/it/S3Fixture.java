@@ -53,6 +53,8 @@ public final class S3Fixture implements BeforeAllCallback {
     /** Whether the tests run against {@code moorage serve}. Only those can that need no more than its ports and users. */
     private static final boolean USES_SERVE = Boolean.getBoolean("moorage.test.serve");
 
+    private static final List<Nginx> PROXIES = new ArrayList<>();
+
     private static Running running;
 
     private record Running(
@@ -71,6 +73,8 @@ public final class S3Fixture implements BeforeAllCallback {
             implements AutoCloseable {
         @Override
         public void close() throws IOException {
+            PROXIES.forEach(Nginx::close);
+            PROXIES.clear();
             if (process != null) {
                 process.close();
             } else {
@@ -93,6 +97,15 @@ public final class S3Fixture implements BeforeAllCallback {
                     running = USES_SERVE ? startServe() : start();
                     return running;
                 });
+    }
+
+    private static int portForClients(int serverPort) throws IOException {
+        if (!Nginx.IS_BEFORE_FIXTURES) {
+            return serverPort;
+        }
+        Nginx proxy = Nginx.before(serverPort);
+        PROXIES.add(proxy);
+        return proxy.port();
     }
 
     private static Running startServe() {
@@ -123,6 +136,9 @@ public final class S3Fixture implements BeforeAllCallback {
             ServeProcess process = new ServeProcess(directory).withKey(TestUsers.ADMIN.id(), TestUsers.ADMIN.secret());
             process.environment.put("MOORAGE_WEBHOOKS_ALLOW", "127.0.0.1");
             process.environment.put("MOORAGE_LIMITS_IDLE_SECONDS", "10");
+            if (Nginx.IS_BEFORE_FIXTURES) {
+                process.environment.put("MOORAGE_SERVER_TRUSTED_PROXIES", "127.0.0.1");
+            }
             process.start(
                     "--resources",
                     Files.writeString(directory.resolve("resources.yaml"), resources)
@@ -132,8 +148,8 @@ public final class S3Fixture implements BeforeAllCallback {
                     null,
                     null,
                     null,
-                    process.port,
-                    process.s3Port,
+                    portForClients(process.port),
+                    portForClients(process.s3Port),
                     null,
                     users,
                     keys.get(0),
@@ -166,7 +182,7 @@ public final class S3Fixture implements BeforeAllCallback {
                             .always());
             ApiServer server = new ApiServer(
                     new ApiConfig(
-                            ApiConfig.Server.local(apiPort, 1),
+                            ApiServerFixture.listening(apiPort, 1),
                             null,
                             new ApiConfig.Metrics("127.0.0.1", -1),
                             new ApiConfig.Health("127.0.0.1", -1),
@@ -200,8 +216,8 @@ public final class S3Fixture implements BeforeAllCallback {
                     cluster,
                     server,
                     new LifecycleStepper(cluster.plane, cluster.client.admin().addresses()),
-                    apiPort,
-                    port,
+                    portForClients(apiPort),
+                    portForClients(port),
                     issuer,
                     users,
                     users.create("alice", ClusterRole.NONE, List.of(AccessGrant.EVERYTHING)),

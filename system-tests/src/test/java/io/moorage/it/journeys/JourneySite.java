@@ -19,10 +19,10 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
+import io.moorage.it.Nginx;
 import io.moorage.it.ProcessCluster;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.sdk.http.Endpoint;
-import io.moorage.testkit.FreePorts;
 import io.moorage.testkit.TestCertificates;
 import io.moorage.testkit.TestIssuer;
 import java.io.File;
@@ -39,6 +39,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -59,9 +60,9 @@ final class JourneySite implements AutoCloseable {
 
     private final Path directory;
     private final Endpoint api;
-    private final int proxyPort = FreePorts.one();
     private final List<AutoCloseable> running = new ArrayList<>();
 
+    private Nginx proxy;
     private Browser browser;
     private TestIssuer.Server issuer;
 
@@ -157,38 +158,9 @@ final class JourneySite implements AutoCloseable {
 
     /** Requests alternate between the two API servers. */
     private void startProxy() throws IOException {
-        Path config = Files.writeString(directory.resolve("nginx.conf"), """
-                daemon off; master_process off; pid nginx.pid; error_log stderr;
-                events {}
-                http {
-                  access_log off;
-                  client_body_temp_path nginx; proxy_temp_path nginx; fastcgi_temp_path nginx; uwsgi_temp_path nginx; scgi_temp_path nginx;
-                  upstream api { server %s; server 127.0.0.1:%d; }
-                  server {
-                    listen 127.0.0.1:%d;
-                    location /tools/storage/ {
-                      proxy_pass http://api/;
-                      proxy_set_header Host $http_host;
-                      proxy_http_version 1.1;
-                      proxy_request_buffering off;
-                      client_max_body_size 0;
-                    }
-                  }
-                }
-                """.formatted(
-                        URI.create(api.url()).getAuthority(), cluster.otherApiPort(), proxyPort));
-        Process nginx = new ProcessBuilder(
-                        program("nginx").toString(),
-                        "-p",
-                        directory.toString(),
-                        "-c",
-                        config.toString(),
-                        "-e",
-                        "stderr")
-                .redirectErrorStream(true)
-                .redirectOutput(directory.resolve("nginx.log").toFile())
-                .start();
-        running.add(nginx::destroy);
+        int first = URI.create(api.url()).getPort();
+        proxy = new Nginx(List.of(first, cluster.otherApiPort()), first, Optional.empty());
+        running.add(proxy);
     }
 
     String url() {
@@ -225,7 +197,7 @@ final class JourneySite implements AutoCloseable {
                         == 200);
         return new Tab(
                 browser,
-                "http://localhost:" + proxyPort + "/tools/storage/console/",
+                "http://localhost:" + proxy.port() + "/tools/storage/console/",
                 issuer.issuer().url());
     }
 
