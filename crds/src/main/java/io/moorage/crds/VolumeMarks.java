@@ -23,6 +23,9 @@ public final class VolumeMarks {
     /** Annotation: if "false", a new Volume adopts the data of a deleted one without its settings, except Object Lock. */
     public static final String INHERIT_SETTINGS = "moorage.io/inherit-settings";
 
+    /** Value of {@link #INHERIT_SETTINGS}: the Volume inherits how the data is stored and kept, but no rule besides Object Lock. */
+    public static final String STORAGE_ONLY = "storage";
+
     /** Label of the resources of a claim: the name of the CSI driver that manages them. */
     public static final String CSI_DRIVER = "moorage.io/csi-driver";
 

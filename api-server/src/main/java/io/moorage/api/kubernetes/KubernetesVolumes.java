@@ -21,6 +21,7 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.StorageNodes;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeMarks;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.protocol.ByteSize;
@@ -170,7 +171,7 @@ final class KubernetesVolumes implements VolumeSettings {
     }
 
     VolumeChange create(VolumeRequest request, Duration wait) {
-        Creation creation = create(request, UnaryOperator.identity(), wait);
+        Creation creation = create(request, UnaryOperator.identity(), Map.of(), wait);
         live.invalidate();
         return new VolumeChange(
                 show(creation.volume),
@@ -181,7 +182,11 @@ final class KubernetesVolumes implements VolumeSettings {
 
     @Override
     public boolean create(VolumeRequest request, UnaryOperator<VolumeSpec> settings) {
-        Creation creation = create(request, settings, ControlPlane.DEFAULT_WAIT);
+        Creation creation = create(
+                request,
+                settings,
+                Map.of(VolumeMarks.INHERIT_SETTINGS, VolumeMarks.STORAGE_ONLY),
+                ControlPlane.DEFAULT_WAIT);
         if (!VolumeResources.isUsable(creation.volume)
                 || !creation.existed && !VolumeProgress.isInEffect(creation.volume, request.settings())) {
             throw notInEffect("volume '" + request.name() + "' is still being created", creation.volume);
@@ -214,7 +219,8 @@ final class KubernetesVolumes implements VolumeSettings {
     /** @param existed whether there was an equal volume */
     private record Creation(Volume volume, boolean existed) {}
 
-    private Creation create(VolumeRequest request, UnaryOperator<VolumeSpec> settings, Duration wait) {
+    private Creation create(
+            VolumeRequest request, UnaryOperator<VolumeSpec> settings, Map<String, String> annotations, Duration wait) {
         checkCode(request.settings());
         Optional<io.moorage.protocol.v1.VolumeSpec> former = live.storedSpec(request.name());
         int replicas = request.cloneFrom()
@@ -234,6 +240,8 @@ final class KubernetesVolumes implements VolumeSettings {
                     .build());
         }
         desired.setSpec(settings.apply(desired.getSpec()));
+        desired.setMetadata(
+                desired.getMetadata().edit().addToAnnotations(annotations).build());
         Optional<MoorageException> refusal = refusalOfSize(desired, request.quotaBytes());
         // A repeated request, or one that brings back a deleted volume, is not checked against overcommitPercent.
         if (refusal.isPresent()

@@ -55,7 +55,7 @@ public interface VolumeSettings {
     Set<Integer> replicationFactors();
 
     /**
-     * Creates a volume and returns when it can be used.
+     * Creates a volume and returns when it can be used. If it adopts the data of a deleted one, it gets none of its rules but Object Lock.
      *
      * @param settings adds to the spec that the request describes
      * @return false if there is a volume like the requested one

@@ -46,6 +46,21 @@ record SettingsInheritance(ObjectNode spec, Map<String, String> labels, List<Str
     /** Objects whose fields are separate settings. */
     private static final Set<String> COMPOSITE = Set.of("objectLock", "s3");
 
+    /** Without these fields, adopted data would be rewritten, decrypted or discarded. None of them opens or expires anything. */
+    private static final Set<String> OF_STORAGE = Set.of(
+            "replicas",
+            "consistency",
+            "isolation",
+            "compression",
+            "compressionOptions",
+            "deduplication",
+            "erasureCoding",
+            "encryption",
+            "tiering",
+            "historyWindow",
+            "snapshots",
+            "deletionPolicy");
+
     /**
      * Returns what a Volume that has no volume yet inherits from the stored one of its name.
      *
@@ -74,8 +89,18 @@ record SettingsInheritance(ObjectNode spec, Map<String, String> labels, List<Str
         if (present.has("cloneFrom") || !isPresentKey(former.path("encryption"), keys)) {
             former.remove("encryption");
         }
-        boolean isWanted = !"false".equals(CustomResources.annotations(resource).get(VolumeMarks.INHERIT_SETTINGS));
+        String choice = CustomResources.annotations(resource).get(VolumeMarks.INHERIT_SETTINGS);
+        boolean isWanted = !"false".equals(choice);
         ObjectNode added = isWanted ? missing(present, former, chosenFields(resource)) : JSON.createObjectNode();
+        if (VolumeMarks.STORAGE_ONLY.equals(choice)) {
+            added.retain(OF_STORAGE);
+            lost.removeIf(field -> !OF_STORAGE.contains(field.substring(field.indexOf('.') + 1)));
+            // Versioning cannot be disabled while the volume keeps versions.
+            if (usage.getKeptVersions() > 0
+                    && present.path("versioning").asText("Disabled").equals("Disabled")) {
+                added.put("versioning", "Suspended");
+            }
+        }
         if (former.at("/objectLock/enabled").asBoolean()) {
             if (!present.at("/objectLock/enabled").asBoolean()) {
                 added.withObjectProperty("objectLock").put("enabled", true);

@@ -57,6 +57,27 @@ class SettingsInheritanceTest {
     }
 
     @Test
+    void bucketThatS3CreatesKeepsOnlyItsStorageAndItsLocks() throws IOException {
+        Map<String, String> byS3 = Map.of(VolumeMarks.INHERIT_SETTINGS, VolumeMarks.STORAGE_ONLY);
+        String storage =
+                "'replicas':5,'encryption':{'keySecretRef':{'name':'k'},'keyGeneration':2},'historyWindow':'1h'}";
+        String rules =
+                "{'size':'1Gi','maxEntries':9,'versioning':'Enabled','policy':'{}','replicateTo':{'site':'far'},'s3':{'owner':'alice','tags':{'a':'b'}},";
+        assertThat(added(rules + storage, "{'s3':{'owner':'bob'}}", byS3)).isEqualTo(json("{" + storage));
+        assertThat(added(LOCKED, "{}", byS3)).isEqualTo(json("{'versioning':'Enabled','objectLock':{'enabled':true}}"));
+
+        var withVersions = stored(volume("{'versioning':'Enabled'}", Map.of())).toBuilder()
+                .mergeUsage(VolumeUsage.newBuilder().setKeptVersions(1).build())
+                .build();
+        assertThat(inherit(withVersions, volume("{}", byS3)).orElseThrow().spec())
+                .isEqualTo(json("{'versioning':'Suspended'}"));
+        assertThat(inherit(withVersions, volume("{'versioning':'Suspended'}", byS3))
+                        .orElseThrow()
+                        .spec())
+                .isEmpty();
+    }
+
+    @Test
     void bucketKeepsItsOwnerAndDefaultRetention() throws IOException {
         String created = "{'versioning':'Enabled','objectLock':{'enabled':true},'s3':{'owner':'admin'}}";
         assertThat(added("{'s3':{'owner':'alice'}," + LOCKED.substring(1), created, Map.of()))
