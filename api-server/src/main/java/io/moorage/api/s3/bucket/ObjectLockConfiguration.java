@@ -10,6 +10,7 @@ import io.moorage.api.s3.http.XmlReader.Fields;
 import io.moorage.crds.BucketTypes.DefaultRetention;
 import io.moorage.crds.BucketTypes.LockMode;
 import io.moorage.crds.BucketTypes.ObjectLocking;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.ObjectLock;
 import java.io.IOException;
 import java.io.InputStream;
@@ -99,8 +100,8 @@ public final class ObjectLockConfiguration {
     }
 
     /**
-     * The lock of a new version: what the x-amz-object-lock-* headers ask for, else the bucket's default retention. Since store
-     * format 15, a group gives that default to every version itself.
+     * The lock of a new version: what the x-amz-object-lock-* headers ask for. The group adds the bucket's default retention,
+     * because it guards its clock. Only a group before store format 15 gets that default from here.
      *
      * @throws S3Exception InvalidArgument if the headers are malformed; InvalidRequest if the bucket has no Object Lock
      */
@@ -117,10 +118,15 @@ public final class ObjectLockConfiguration {
         }
         ObjectLock.Builder lock = ObjectLock.newBuilder().setLegalHold(legalHold.orElse(false));
         retention
-                .or(() -> locking.map(ObjectLocking::defaultRetention).map(rule -> retention(rule, now)))
+                .or(() -> defaultRetention(bucket, now).filter(any -> bucket.storeFormat() < StoreFormat.RULES))
                 .ifPresent(it -> lock.setMode(it.mode().toProto())
                         .setRetainUntilMs(it.until().toEpochMilli()));
         return lock.build();
+    }
+
+    /** Returns the default retention that a version would get at this time; empty if the bucket has none. */
+    public static Optional<ObjectRetention> defaultRetention(Bucket bucket, Instant now) {
+        return bucket.objectLock().map(ObjectLocking::defaultRetention).map(rule -> retention(rule, now));
     }
 
     /** @throws S3Exception InvalidRequest if the bucket has no Object Lock */

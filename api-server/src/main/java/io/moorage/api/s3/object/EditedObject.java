@@ -6,6 +6,8 @@ import io.moorage.api.s3.body.ObjectChecksum;
 import io.moorage.api.s3.bucket.Acl;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.bucket.ObjectKeys;
+import io.moorage.api.s3.bucket.ObjectLockConfiguration;
+import io.moorage.api.s3.bucket.ObjectRetention;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Exchange;
@@ -83,10 +85,13 @@ record EditedObject(StoredObject present) {
     }
 
     /** Returns the lock of the new version: the present legal hold, and the longer of the present and the usual retention. */
-    ObjectLock lock(ObjectLock usual) {
+    ObjectLock lock(ObjectLock usual, Bucket bucket) {
+        Instant now = Instant.now();
+        Instant usualEnd = ObjectLockConfiguration.defaultRetention(bucket, now)
+                .map(ObjectRetention::until)
+                .orElse(now);
         ObjectLock held = present.entry().getLock();
-        boolean isLonger = held.getRetainUntilMs()
-                > Math.max(usual.getRetainUntilMs(), Instant.now().toEpochMilli());
+        boolean isLonger = held.getRetainUntilMs() > Math.max(usual.getRetainUntilMs(), usualEnd.toEpochMilli());
         return (isLonger ? held : usual)
                 .toBuilder().setLegalHold(held.getLegalHold()).build();
     }

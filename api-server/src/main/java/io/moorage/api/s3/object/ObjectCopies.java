@@ -94,9 +94,9 @@ public final class ObjectCopies {
                 .orElseGet(() -> merged.with(acls.ofNewObject(exchange, bucket).attributes()))
                 .with(List.of(StoredObject.item(StoredObject.ORIGIN, "Copy")));
         ObjectLock usualLock = ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket);
-        ObjectLock lock = edited.map(present -> present.lock(usualLock)).orElse(usualLock);
+        ObjectLock lock = edited.map(present -> present.lock(usualLock, bucket)).orElse(usualLock);
         WriteTarget target =
-                WriteTarget.of(exchange, bucket, original.size() > 0 || ObjectWrites.needsFile(exchange, lock));
+                WriteTarget.of(exchange, bucket, original.size() > 0 || ObjectWrites.needsFile(exchange, bucket, lock));
         boolean sharesExtents = bucket.name().equals(source.bucket().name())
                 && sameEncryption
                 && !original.entry().getKey().endsWith("/");

@@ -24,6 +24,7 @@ import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -52,7 +53,7 @@ public final class ObjectWrites {
         Optional<Encryptor> encryptor =
                 encryption.forObject(exchange.headers(), bucket.defaultEncryption(), bucket::storeFormat);
         ObjectLock usualLock = ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket);
-        ObjectLock lock = edited.map(present -> present.lock(usualLock)).orElse(usualLock);
+        ObjectLock lock = edited.map(present -> present.lock(usualLock, bucket)).orElse(usualLock);
         UploadBody body = exchange.body(edited.flatMap(EditedObject::checksumAlgorithm));
         checkLength(exchange, body);
         Optional<String> offset = exchange.header(OFFSET);
@@ -78,7 +79,7 @@ public final class ObjectWrites {
             return;
         }
         // Clients create a "directory" by uploading an empty object whose key ends with a slash.
-        WriteTarget target = WriteTarget.of(exchange, bucket, body.length() != 0 || needsFile(exchange, lock));
+        WriteTarget target = WriteTarget.of(exchange, bucket, body.length() != 0 || needsFile(exchange, bucket, lock));
         UploadedContent content = new UploadedContent(body, encryptor);
         PosixFields posix = edited.map(EditedObject::posix).orElse(PosixFields.getDefaultInstance());
         StoredObject stored = target.write(() -> target.isDirectory()
@@ -94,8 +95,10 @@ public final class ObjectWrites {
     }
 
     /** Whether an object without content has something that a directory cannot have. */
-    static boolean needsFile(S3Exchange exchange, ObjectLock lock) {
+    static boolean needsFile(S3Exchange exchange, Bucket bucket, ObjectLock lock) {
         return !lock.equals(ObjectLock.getDefaultInstance())
+                || ObjectLockConfiguration.defaultRetention(bucket, Instant.now())
+                        .isPresent()
                 || CustomerKey.ofObject(exchange.headers()).isPresent();
     }
 
