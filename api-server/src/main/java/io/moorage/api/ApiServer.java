@@ -19,6 +19,7 @@ import io.moorage.api.console.ConsoleHost;
 import io.moorage.api.console.ConsoleMount;
 import io.moorage.api.feed.Notifications;
 import io.moorage.api.feed.WebhookDelivery;
+import io.moorage.api.feed.WebhookRights;
 import io.moorage.api.http.AuditLog;
 import io.moorage.api.http.Listener;
 import io.moorage.api.http.RequestPipeline;
@@ -123,12 +124,11 @@ public final class ApiServer implements AutoCloseable {
         FailedLogins failures = new FailedLogins();
         String sessionKeys = config.sessions().keysFile();
         SessionTokens sessions = new SessionTokens(sessionKeys == null ? null : Path.of(sessionKeys), users);
-        SignatureV4Verifier signatures = new SignatureV4Verifier(users::find, S3Server.MOUNTS, failures, sessions);
+        SignatureV4Verifier signatures = new SignatureV4Verifier(users::find, failures, sessions);
         SecurityTokenService sts = new SecurityTokenService(users, tokens, sessions, signatures);
         webhooks = new WebhookDelivery(
                 volumes,
-                users,
-                policies,
+                new WebhookRights(volumes, users, policies),
                 config.webhooks().allow(),
                 new EventRecords(config.s3().region()));
         watchers = new Watchers(Math.min(config.limits().concurrentRequests() / 2, Listener.MAX_WAITING));

@@ -30,6 +30,7 @@ import io.moorage.api.config.ApiConfig;
 import io.moorage.api.config.IpRange;
 import io.moorage.api.feed.CursorsApi;
 import io.moorage.api.feed.NotificationTargetsApi;
+import io.moorage.api.feed.WebhookRights;
 import io.moorage.api.feed.WebhooksApi;
 import io.moorage.api.files.BatchWrites;
 import io.moorage.api.files.FileReads;
@@ -77,7 +78,7 @@ final class RestRoutes {
         routes.addAll(administration(
                 server,
                 access.plane(),
-                new HealthApi(access.plane(), policies, users),
+                new HealthApi(access.plane(), policies, users, new WebhookRights(access, users, policies)::paused),
                 new VolumesApi(volumes, policies),
                 new UsersApi(users, policies)));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));

@@ -59,7 +59,7 @@ class ConsoleAccessTest {
     private static Login admin;
     private static Login bob;
 
-    private static Stream<ConsoleRoute> all() {
+    static Stream<ConsoleRoute> all() {
         return new ConsoleRoutes(new ConsoleHost(null, null, null, null, null)).all().stream();
     }
 

@@ -232,6 +232,18 @@ public final class S3Fixture implements BeforeAllCallback {
         }
     }
 
+    /** Provides the cluster to a jqwik property, which cannot use this extension. The result stops a cluster that this call has started. */
+    static AutoCloseable borrow() {
+        if (running != null) {
+            return () -> {};
+        }
+        running = start();
+        return () -> {
+            running.close();
+            running = null;
+        };
+    }
+
     /** Creates a file with one cluster key, for server-side encryption and sessions. */
     static String keys(Path directory) throws IOException {
         Path file = directory.resolve("keys");

@@ -7,8 +7,6 @@ import io.moorage.api.limits.Busiest.Measure;
 import io.moorage.api.limits.Busiest.Rate;
 import io.moorage.api.limits.Busiest.VolumeKey;
 import io.moorage.api.security.Authorizer;
-import io.moorage.api.security.Authorizer.Permission;
-import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.sdk.model.BusiestNames;
 import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
@@ -44,7 +42,8 @@ public final class BusiestApi {
                                 .map(BusiestApi::named)
                                 .toList(),
                         busiest.keys(measure)
-                                .filter(rate -> maySee(authorizer, rate.name()))
+                                .filter(rate -> authorizer.mayName(
+                                        rate.name().volume(), rate.name().key()))
                                 .limit(limit)
                                 .map(BusiestApi::key)
                                 .toList()));
@@ -61,11 +60,6 @@ public final class BusiestApi {
                 rate.name().key(),
                 hundredths(rate.requestsPerSecond()),
                 Math.round(rate.bytesPerSecond()));
-    }
-
-    private static boolean maySee(Authorizer authorizer, VolumeKey name) {
-        return authorizer.allows(Permission.READ, Scope.key(name.volume(), name.key()))
-                && authorizer.allows(Permission.LIST, Scope.below(name.volume(), name.key()));
     }
 
     private static double hundredths(double value) {

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Liveness and readiness of this server, and the health of the whole cluster, at /storage/health. */
@@ -42,8 +43,8 @@ public final class HealthApi {
     /** @param failure null if the cluster has answered */
     private record Probe(long nanos, String failure) {}
 
-    public HealthApi(ControlPlane plane, Policies policies, Users users) {
-        this.rules = new RuleWarnings(users, policies);
+    public HealthApi(ControlPlane plane, Policies policies, Users users, Supplier<List<String>> pausedWebhooks) {
+        this.rules = new RuleWarnings(users, policies, pausedWebhooks);
         this.policies = policies;
         this.plane = plane;
     }

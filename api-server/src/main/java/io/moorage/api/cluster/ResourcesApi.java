@@ -1,5 +1,6 @@
 package io.moorage.api.cluster;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.RoutePermission;
@@ -37,7 +38,12 @@ public final class ResourcesApi {
         if (body.generation() == null || body.spec() == null || !body.spec().isObject()) {
             throw Problem.invalid("the body needs the fields 'generation', as GET shows it, and 'spec', an object");
         }
-        resources.replaceSpec(exchange.pathParam("volume"), body.generation(), body.spec());
+        String name = exchange.pathParam("volume");
+        JsonNode target = body.spec().path("replicateTo");
+        if (target.isObject() && !target.equals(resources.volume(name).spec().path("replicateTo"))) {
+            exchange.authorizer().checkReadsAll(name, "");
+        }
+        resources.replaceSpec(name, body.generation(), body.spec());
         show(exchange);
     }
 

@@ -1,5 +1,6 @@
 package io.moorage.api.cluster;
 
+import com.google.common.collect.Streams;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessGrant;
@@ -7,12 +8,13 @@ import io.moorage.api.users.Users.User;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.KeyPrefixes;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
-/** Lists the stored grants and rules of a cluster that match nothing. Thread-safe. */
+/** Lists the stored grants and rules of a cluster that match nothing, and the webhooks that they have paused. Thread-safe. */
 @NullMarked
-record RuleWarnings(Users users, Policies policies) {
+record RuleWarnings(Users users, Policies policies, Supplier<List<String>> pausedWebhooks) {
 
     private static final int MAX_WARNINGS = 100;
 
@@ -28,9 +30,19 @@ record RuleWarnings(Users users, Policies policies) {
             Stream<String> ofVolumes = volumes.stream()
                     .flatMap(volume -> policies.warnings(volume, names).stream()
                             .map(warning -> "volume " + volume + ": " + warning));
-            return Stream.concat(ofVolumes, ofUsers).limit(MAX_WARNINGS).toList();
+            return Streams.concat(ofWebhooks().stream(), ofVolumes, ofUsers)
+                    .limit(MAX_WARNINGS)
+                    .toList();
         } catch (MoorageException e) {
             return List.of();
+        }
+    }
+
+    private List<String> ofWebhooks() {
+        try {
+            return pausedWebhooks.get();
+        } catch (MoorageException e) {
+            return List.of("the webhooks, whose state is not known: " + e.getMessage());
         }
     }
 

@@ -3,6 +3,7 @@ package io.moorage.api.cluster;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.s3.auth.PolicyRequest;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Decision;
 import io.moorage.api.security.Authorizer.Permission;
@@ -19,10 +20,10 @@ import io.moorage.sdk.model.Items;
 import io.moorage.sdk.model.RequestRates;
 import io.moorage.sdk.model.UserInfo;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 
@@ -162,7 +163,12 @@ public final class UsersApi {
                 user.map(found -> new Principal(name, "", List.of(found))).orElse(Principal.ANONYMOUS);
         Decision decision = user.filter(User::suspended).isPresent()
                 ? new Decision(false, "the user is suspended")
-                : new Authorizer(principal, Map::of, policies).decide(permission, scope);
+                : new Authorizer(
+                                principal,
+                                () -> PolicyRequest.conditionsWithoutRequest(
+                                        principal, Instant.now(), Optional.empty()),
+                                policies)
+                        .decide(permission, scope);
         exchange.json(200, new UserInfo.Verdict(decision.allowed(), decision.rule(), policies.publicAccess(volume)));
     }
 

@@ -3,6 +3,7 @@ package io.moorage.api.feed;
 import io.moorage.protocol.PercentCoding;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -44,6 +45,11 @@ public record NotificationRule(
     public boolean selects(String key) {
         return (key.startsWith(prefix) || key.startsWith(decoded(prefix)))
                 && (key.endsWith(suffix) || key.endsWith(decoded(suffix)));
+    }
+
+    /** Returns both readings of the prefix. */
+    public Stream<String> prefixes() {
+        return Stream.of(prefix, decoded(prefix));
     }
 
     private static String decoded(String value) {

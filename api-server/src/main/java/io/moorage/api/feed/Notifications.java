@@ -82,6 +82,16 @@ public final class Notifications {
         }
     }
 
+    /** Deletes the notifications and webhooks of deleted volumes with this name, which would resume when their data is adopted. */
+    public void forgetDeleted(String volume) {
+        for (String name : webhooks.names(volume + "/")) {
+            if (Webhook.volumeOf(name, volumes).isEmpty()) {
+                webhooks.delete(name);
+                progress.delete(name);
+            }
+        }
+    }
+
     private String prefix(String volume) {
         return SystemRecords.prefixOf(volumes.find(volume)) + PREFIX;
     }

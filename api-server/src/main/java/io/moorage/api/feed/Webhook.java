@@ -1,6 +1,11 @@
 package io.moorage.api.feed;
 
+import io.moorage.api.volumes.SystemRecords;
+import io.moorage.api.volumes.VolumeAccess;
+import io.moorage.client.VolumeRef;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
 
 /**
  * The record of a webhook: a URL that a volume's changes are sent to.
@@ -34,6 +39,27 @@ record Webhook(
 
     Webhook(String url, String secret, String prefix, String format, String start, List<String> owners) {
         this(url, secret, prefix, format, start, owners, List.of());
+    }
+
+    /** Returns the volume that the name of a record belongs to; empty if that volume is gone. */
+    static Optional<VolumeRef> volumeOf(String name, VolumeAccess volumes) {
+        return volumes.plane()
+                .resolve(name.substring(0, name.indexOf('/')))
+                .filter(ref -> name.startsWith(SystemRecords.prefixOf(ref)));
+    }
+
+    /** Returns the prefixes of the keys whose changes are sent. */
+    List<String> prefixes() {
+        return rules.isEmpty()
+                ? List.of(prefix)
+                : rules.stream().flatMap(NotificationRule::prefixes).distinct().toList();
+    }
+
+    /** Returns the receiver; empty if the rules name a target that does not exist. */
+    Optional<NotificationTarget> receiver(Function<String, Optional<NotificationTarget>> targets) {
+        return rules.isEmpty()
+                ? Optional.of(new NotificationTarget(url, secret))
+                : targets.apply(rules.get(0).target());
     }
 
     /**

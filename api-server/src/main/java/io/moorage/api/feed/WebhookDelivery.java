@@ -2,13 +2,9 @@ package io.moorage.api.feed;
 
 import com.google.protobuf.ByteString;
 import io.moorage.api.config.IpRange;
+import io.moorage.api.errors.Problem;
 import io.moorage.api.security.Authorizer;
-import io.moorage.api.security.Authorizer.Permission;
-import io.moorage.api.security.Authorizer.Policies;
-import io.moorage.api.security.Authorizer.Scope;
-import io.moorage.api.security.Principal;
-import io.moorage.api.users.Users;
-import io.moorage.api.users.Users.User;
+import io.moorage.api.volumes.AuthorizedFeed;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.SystemRecords.Versioned;
 import io.moorage.api.volumes.VolumeAccess;
@@ -70,8 +66,7 @@ public final class WebhookDelivery implements AutoCloseable {
     private final SystemRecords<Webhook.Progress> progresses;
     private final SystemRecords<NotificationTarget> targets;
     private final NotificationEvents events;
-    private final Users users;
-    private final Policies policies;
+    private final WebhookRights rights;
     private final WebhookSender sender;
     private volatile LongSupplier requests = () -> 0;
 
@@ -90,15 +85,10 @@ public final class WebhookDelivery implements AutoCloseable {
 
     /** @param allowedNetworks see {@link ReceiverAddresses} */
     public WebhookDelivery(
-            VolumeAccess volumes,
-            Users users,
-            Policies policies,
-            List<IpRange> allowedNetworks,
-            NotificationEvents events) {
+            VolumeAccess volumes, WebhookRights rights, List<IpRange> allowedNetworks, NotificationEvents events) {
         this.events = events;
         this.targets = new SystemRecords<>(volumes, NotificationTarget.RECORDS, NotificationTarget.class).forPolling();
-        this.users = users;
-        this.policies = policies;
+        this.rights = rights;
         this.sender = new WebhookSender(new ReceiverAddresses(allowedNetworks, InetAddress::getAllByName));
         this.volumes = volumes;
         this.webhooks = new SystemRecords<>(volumes, Webhook.RECORDS, Webhook.class).forPolling();
@@ -194,9 +184,7 @@ public final class WebhookDelivery implements AutoCloseable {
     /** @return milliseconds until the next step; -1 if the webhook or its volume is gone */
     private long deliver(String name, long lastBackoff) {
         Optional<Versioned<Webhook>> found = webhooks.get(name);
-        String[] path = name.split("/", 3);
-        Optional<VolumeRef> volume =
-                volumes.plane().resolve(path[0]).filter(ref -> name.startsWith(SystemRecords.prefixOf(ref)));
+        Optional<VolumeRef> volume = Webhook.volumeOf(name, volumes);
         if (found.isEmpty() || volume.isEmpty()) {
             return -1;
         }
@@ -217,19 +205,25 @@ public final class WebhookDelivery implements AutoCloseable {
         Optional<Versioned<Webhook.Progress>> stored = progresses.get(name);
         Webhook.Progress progress = stored.map(Versioned::value).orElse(Webhook.Progress.NONE);
         long version = stored.map(Versioned::version).orElse(0L);
-        if (!mayOwnersRead(webhook, path[0])) {
-            save(
+        Optional<NotificationTarget> receiver =
+                webhook.receiver(target -> targets.get(target).map(Versioned::value));
+        if (receiver.isEmpty()) {
+            return pause(
                     name,
-                    progress.afterFailure("none of its owners " + webhook.owners()
-                            + " may read the changes any more: create the" + " webhook anew, as a user who may"),
-                    version);
-            return MAX_BACKOFF_MS;
+                    progress,
+                    version,
+                    "there is no notification target '" + webhook.rules().get(0).target()
+                            + "'; create it, or change the bucket's notifications");
+        }
+        Authorizer owners = rights.ofOwners(webhook, receiver.get().url());
+        Optional<String> refusal = WebhookRights.refusal(owners, webhook, path[0]);
+        if (refusal.isPresent()) {
+            return pause(name, progress, version, refusal.get());
         }
         String position = progress.position() == null ? webhook.start() : progress.position();
         ChangeSet set;
         try {
-            set = volumes.keyspaces()
-                    .apply(volume)
+            set = AuthorizedFeed.ofWebhook(owners, volumes, volume)
                     .changes(
                             new ChangeQuery(
                                     Optional.ofNullable(position).map(Position::parse),
@@ -237,7 +231,11 @@ public final class WebhookDelivery implements AutoCloseable {
                                     BATCH,
                                     false,
                                     !webhook.rules().isEmpty()),
+                            webhook.prefixes(),
                             Duration.ofSeconds(1));
+        } catch (Problem e) {
+            // The rights have changed during the wait. The next step records the reason.
+            return IDLE_MS;
         } catch (MoorageException e) {
             if (e.code() != ErrorCode.ERROR_CODE_COMPACTED) {
                 throw e;
@@ -254,14 +252,18 @@ public final class WebhookDelivery implements AutoCloseable {
             boolean lagging = set.next().version()
                             - (position == null ? 0 : Position.parse(position).version())
                     > MAX_UNSAVED_VERSIONS;
-            if (lagging) {
+            if (lagging || set.more() || progress.failures() > 0) {
                 save(name, progress.afterDelivery(set.next().toString(), 0, progress.lastDeliveredAt()), version);
             }
-            return IDLE_MS;
+            return set.more() ? 0 : IDLE_MS;
+        }
+        if (!rights.ofOwners(webhook, receiver.get().url()).principal().equals(owners.principal())) {
+            // An owner has changed during the wait, so the next step decides again.
+            return 0;
         }
         String error = webhook.rules().isEmpty()
                 ? sender.send(path[0], path[2], webhook, set.next().toString(), set.changes())
-                : notifyTarget(path[0], path[2], webhook.rules(), set);
+                : notifyTarget(path[0], path[2], receiver.get(), webhook.rules(), set);
         if (error.isEmpty()) {
             save(
                     name,
@@ -278,12 +280,8 @@ public final class WebhookDelivery implements AutoCloseable {
     }
 
     /** @return "" if the receiver confirmed the events, else the error */
-    private String notifyTarget(String volume, String name, List<NotificationRule> rules, ChangeSet set) {
-        String target = rules.get(0).target();
-        Optional<Versioned<NotificationTarget>> receiver = targets.get(target);
-        if (receiver.isEmpty()) {
-            return "there is no notification target '" + target + "'; create it, or change the bucket's notifications";
-        }
+    private String notifyTarget(
+            String volume, String name, NotificationTarget receiver, List<NotificationRule> rules, ChangeSet set) {
         VersionedStore store = volumes.store(volume).versions();
         Map<String, Object> body = events.of(
                 volume,
@@ -291,18 +289,16 @@ public final class WebhookDelivery implements AutoCloseable {
                 set.changes(),
                 change -> store.find(change.getKey(), VersionedStore.version(change.getVersion()), CallOptions.DEFAULT)
                         .entry());
-        return sender.send(volume, name, receiver.get().value(), set.next().toString(), body);
+        return sender.send(volume, name, receiver, set.next().toString(), body);
     }
 
-    /** Whether the users who created a webhook still have the right to read the changes that it delivers. */
-    private boolean mayOwnersRead(Webhook webhook, String volume) {
-        List<User> owners = webhook.owners().stream()
-                .flatMap(owner -> users.byName(owner).stream())
-                .filter(owner -> !owner.suspended())
-                .toList();
-        Principal principal = new Principal(String.join(",", webhook.owners()), "webhook", owners);
-        return new Authorizer(principal, Map::of, policies)
-                .allows(Permission.READ, Scope.below(volume, webhook.prefix()));
+    /** Records why a webhook cannot deliver, and returns the milliseconds until it is tried again. It keeps its position. */
+    private long pause(String name, Webhook.Progress progress, long version, String reason) {
+        if (!reason.equals(progress.lastError())) {
+            LOG.warn("webhook {} delivers nothing: {}", name, reason);
+            save(name, progress.afterFailure(reason), version);
+        }
+        return POLL_MS;
     }
 
     private void save(String name, Webhook.Progress progress, long version) {

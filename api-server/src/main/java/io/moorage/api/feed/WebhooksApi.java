@@ -4,6 +4,7 @@ import io.moorage.api.config.IpRange;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.kv.ChangeJson;
+import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.users.Users.User;
@@ -45,6 +46,11 @@ public final class WebhooksApi {
         WebhookInfo.Request body = exchange.body(WebhookInfo.Request.class);
         String keys = body.prefix() == null ? "" : body.prefix();
         VolumeRef volume = volumes.find(exchange, exchange.pathParam("volume"), keys);
+        if (body.since() != null && !body.since().equals("now")) {
+            // Past changes name deleted keys.
+            exchange.authorizer().requireGrants();
+        }
+        exchange.authorizer().check(Permission.LIST, Scope.below(volume.name(), keys));
         String format = body.format() == null ? Webhook.CHANGES : body.format();
         if (!format.equals(Webhook.CHANGES) && !format.equals(Webhook.S3)) {
             throw Problem.invalid("format '" + format + "' must be changes or s3");
@@ -76,7 +82,7 @@ public final class WebhooksApi {
         exchange.json(
                 200,
                 new Items<>(webhooks.all(prefix).entrySet().stream()
-                        .filter(webhook -> mayRead(exchange, webhook.getValue()))
+                        .filter(webhook -> maySee(exchange, webhook.getValue()))
                         .map(webhook -> json(
                                 webhook.getKey().substring(prefix.length()),
                                 webhook.getValue(),
@@ -107,17 +113,22 @@ public final class WebhooksApi {
                 .toList();
     }
 
-    /** Finds a webhook whose changes the sender may read; the others do not exist for it. */
+    /** Finds a webhook that the sender may see; the others do not exist for it. */
     private Webhook find(HttpExchange exchange) {
         return webhooks.get(recordName(exchange))
                 .map(Versioned::value)
-                .filter(webhook -> mayRead(exchange, webhook))
+                .filter(webhook -> maySee(exchange, webhook))
                 .orElseThrow(() -> notFound(exchange));
     }
 
-    private static boolean mayRead(HttpExchange exchange, Webhook webhook) {
-        return exchange.authorizer()
-                .allows(Permission.READ, Scope.below(exchange.pathParam("volume"), webhook.prefix()));
+    /** Owners and administrators also see a webhook that a policy has paused, and so the reason. */
+    private static boolean maySee(HttpExchange exchange, Webhook webhook) {
+        Scope scope = Scope.below(exchange.pathParam("volume"), webhook.prefix());
+        Authorizer authorizer = exchange.authorizer();
+        return authorizer.allows(Permission.READ, scope)
+                || authorizer.allows(Permission.MANAGE, scope)
+                || authorizer.principal().sessionPolicy().isEmpty()
+                        && !Collections.disjoint(callers(exchange), webhook.owners());
     }
 
     private Webhook.Progress progress(String name) {

@@ -9,6 +9,7 @@ import io.moorage.api.history.StateSelector;
 import io.moorage.api.history.StateSelector.SelectedKey;
 import io.moorage.api.http.EntryPath;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.CallOptions;
@@ -337,12 +338,25 @@ public final class FileWrites {
         }
         exchange.audit().setOperation(request.getOperationCase().name().toLowerCase(Locale.ROOT));
         checkReplicatedKey(exchange, request.build());
-        byte[] response = replication.receive(request.build(), body).toByteArray();
+        boolean refusesBase = request.hasGreet()
+                && !exchange.authorizer()
+                        .forEarlierStates()
+                        .allows(Permission.READ, Scope.below(exchange.pathParam("volume"), ""));
+        byte[] response = replication.receive(request.build(), body).toBuilder()
+                .setRefusesBase(refusesBase)
+                .build()
+                .toByteArray();
         exchange.context().contentType("application/x-protobuf").result(response);
     }
 
     /** Applies the policy of the volume to the key that the other site changes, by the actions that S3 has for replication. */
     private static void checkReplicatedKey(HttpExchange exchange, StandbyRequest request) {
+        String base = request.getContent().getBaseKey();
+        if (!base.isEmpty()) {
+            // This copies from an earlier state.
+            exchange.authorizer().requireGrants();
+            exchange.authorizer().check(Permission.READ, Scope.key(exchange.pathParam("volume"), base));
+        }
         String key = switch (request.getOperationCase()) {
             case PUT -> request.getPut().getKey();
             case COMPLETE_UPLOAD -> request.getCompleteUpload().getKey();

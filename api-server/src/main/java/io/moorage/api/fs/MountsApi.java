@@ -167,10 +167,7 @@ public final class MountsApi {
             } else if (request.getLookup().getMaxBytes() != 0) {
                 lookUpWithBytes(mounts);
             } else if (request.hasPoll()) {
-                respond(
-                        exchange,
-                        polls.await(exchange, volumes.volumes().keyspaces().apply(found), request),
-                        0);
+                respond(exchange, polls.await(exchange, volumes.keys(exchange, volume), request), 0);
             } else if (request.hasDescribe()) {
                 respond(exchange, describe(mounts), 0);
             } else {

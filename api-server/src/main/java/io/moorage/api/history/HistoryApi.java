@@ -57,6 +57,10 @@ public final class HistoryApi {
         StateRestore body = exchange.body(StateRestore.class);
         String path = body.path() == null ? "" : body.path();
         check(exchange, volume, path, Permission.READ, Permission.WRITE, Permission.DELETE);
+        if (path.isEmpty() || path.endsWith("/")) {
+            // Deleted names return too.
+            check(exchange, volume, path, Permission.LIST);
+        }
         VolumeHistory.RestoreOptions options = new VolumeHistory.RestoreOptions(
                 new StateSelector(volumes, exchange, volume).version("from", body.from()),
                 path,

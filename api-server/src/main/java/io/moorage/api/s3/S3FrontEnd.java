@@ -24,6 +24,7 @@ import io.moorage.api.s3.body.S3Options;
 import io.moorage.api.s3.bucket.BucketRegistry;
 import io.moorage.api.s3.bucket.CorsConfiguration;
 import io.moorage.api.s3.http.RequestHead;
+import io.moorage.api.s3.http.S3Address;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Exchange;
@@ -134,11 +135,12 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
             MinioRoutes.refuseAdministration(head);
             MinioRoutes.refuseOtherClients(http.context(), restPort);
         }
-        S3Target target = S3Target.parse(head.rawPath(), mount, head.host(), domains);
+        S3Address address = S3Address.parse(head.rawPath(), mount, bucketInHost);
+        S3Target target = address.target();
         if (SecurityTokenService.isRequest(head, target)) {
             // The credentials are in the body, which may arrive slowly.
             http.setAuthorizer(Authorizer.anonymous());
-            sts.handle(http, head);
+            sts.handle(http, head, signatures.paths(head, address));
             return;
         }
         CorsConfiguration.setHeaders(http, head, target.bucket(), registry);
@@ -147,7 +149,7 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
         http.setOperation(route.operation());
         Optional<Principal> ofConsole = InternalRequest.senderOf(http);
         Authentication authentication = route.isSigned() && ofConsole.isEmpty()
-                ? signatures.verify(head, bucketInHost, http.client())
+                ? signatures.verify(head, address, http.client())
                 : new Authentication(ofConsole.orElse(Principal.ANONYMOUS), Payload.UNSIGNED);
         S3Exchange exchange = new S3Exchange(http, options, target, authentication, policies);
         if (ofConsole.isEmpty()) {

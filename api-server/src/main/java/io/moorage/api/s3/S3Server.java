@@ -13,6 +13,7 @@ import io.moorage.api.http.Listener;
 import io.moorage.api.limits.RateLimiter;
 import io.moorage.api.s3.auth.S3Signatures;
 import io.moorage.api.s3.auth.SignatureV4Verifier;
+import io.moorage.api.s3.auth.SignedPaths;
 import io.moorage.api.s3.bucket.AccessControlLists;
 import io.moorage.api.s3.bucket.Authorization;
 import io.moorage.api.s3.bucket.BucketOperations;
@@ -67,12 +68,20 @@ public final class S3Server implements AutoCloseable {
         clusterKeys = Suppliers.memoize(config::readEncryptionKeys);
         ObjectEncryption encryption = new ObjectEncryption(() -> clusterKeys.get());
         AccessControlLists acls = new AccessControlLists(users, settings);
-        S3Signatures signatures = new S3Signatures(verifier, MOUNTS, config.s3().signatureV2());
+        S3Signatures signatures = new S3Signatures(
+                verifier,
+                new SignedPaths(
+                        MOUNTS,
+                        config.server().port(),
+                        config.s3().port(),
+                        name -> registry.find(name).isPresent()),
+                config.s3().signatureV2());
         deletes = new ObjectDeletes(authorization);
         routes = new S3Routes(
                 registry,
                 authorization,
-                new BucketOperations(config.s3(), plane, settings, registry, authorization, acls),
+                new BucketOperations(
+                        config.s3(), plane, settings, registry, authorization, acls, notifications::forgetDeleted),
                 deletes,
                 new FormUploads(signatures, authorization, encryption, acls),
                 new BucketSettings(settings, encryption),
@@ -85,7 +94,7 @@ public final class S3Server implements AutoCloseable {
                 registry,
                 policies,
                 new Websites(registry, authorization, policies, new ObjectReads(encryption)),
-                new HealthApi(plane, policies, users),
+                new HealthApi(plane, policies, users, List::of),
                 sts,
                 config,
                 metrics,

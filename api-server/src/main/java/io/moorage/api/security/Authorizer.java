@@ -184,6 +184,13 @@ public final class Authorizer {
         return fresh;
     }
 
+    /** Returns an authorizer that decides about earlier states, for choosing what a response about the present one shows of them. */
+    public Authorizer forEarlierStates() {
+        Authorizer earlier = withoutDecisions();
+        earlier.requireGrants();
+        return earlier;
+    }
+
     public Principal principal() {
         return principal;
     }
@@ -336,6 +343,22 @@ public final class Authorizer {
     /** Like {@link #decide(Permission, Scope)}, for choosing what a response shows: the audit log does not mention it. */
     public boolean allows(Permission permission, Scope scope) {
         return evaluate(permission, scope).allowed();
+    }
+
+    /** Whether a response may show a key that the request has not named. */
+    public boolean mayName(String volume, String key) {
+        return allows(Permission.READ, Scope.key(volume, key))
+                && !isForbidden(Permission.LIST, Scope.below(volume, key));
+    }
+
+    /**
+     * Checks an operation that hands over the names and the contents of all keys with a prefix.
+     *
+     * @throws Problem 403
+     */
+    public void checkReadsAll(String volume, String prefix) {
+        check(Permission.READ, Scope.below(volume, prefix));
+        check(Permission.LIST, Scope.below(volume, prefix));
     }
 
     /** @throws Problem 403, the same whether the entries exist or not */

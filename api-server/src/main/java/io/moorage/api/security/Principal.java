@@ -20,6 +20,12 @@ import java.util.stream.Stream;
 public record Principal(String name, String credential, List<User> users, Optional<Authorizer.Policies> sessionPolicy) {
     public static final Principal ANONYMOUS = new Principal("", "none", List.of());
 
+    /** Begins the credential of a user who has signed in to the console. */
+    public static final String CONSOLE = "console";
+
+    /** Begins the credential of the author of a link that the console has made. */
+    public static final String SHARED_LINK = "shared link";
+
     public Principal {
         users = List.copyOf(users);
     }

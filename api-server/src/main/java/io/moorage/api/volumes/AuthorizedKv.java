@@ -1,6 +1,7 @@
 package io.moorage.api.volumes;
 
 import com.google.protobuf.ByteString;
+import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
@@ -12,7 +13,6 @@ import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.KvOperations;
 import io.moorage.client.kv.LeaseRenewer;
 import io.moorage.protocol.v1.AwaitResponse;
-import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.Compare;
 import io.moorage.protocol.v1.KeyValue;
 import io.moorage.protocol.v1.KvOperation;
@@ -27,12 +27,13 @@ import io.moorage.protocol.v1.Transact;
 import io.moorage.protocol.v1.TransactResult;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
  * The keys of a volume for the sender of one request: each call checks every key and prefix that it names before the volume is looked
- * up. The log of a volume shows all of its keys, so that it needs read access to the whole volume. Every method throws {@link
+ * up. The log of a volume shows all of its keys, so that it needs the rights for all earlier states. Every method throws {@link
  * io.moorage.api.errors.Problem} with status 403 if it is not allowed. Not thread-safe.
  */
 final class AuthorizedKv implements Kv {
@@ -40,13 +41,15 @@ final class AuthorizedKv implements Kv {
     private final Authorizer authorizer;
     private final String volume;
     private final Supplier<Kv> kv;
+    private final AuthorizedFeed feed;
 
     /** @param kv opens the volume */
-    AuthorizedKv(HttpExchange exchange, String volume, Supplier<Kv> kv) {
+    AuthorizedKv(HttpExchange exchange, VolumeAccess volumes, String volume, Supplier<Kv> kv) {
         this.exchange = exchange;
         this.authorizer = exchange.authorizer();
         this.volume = volume;
         this.kv = kv;
+        this.feed = new AuthorizedFeed(authorizer, volumes, volume, kv);
     }
 
     private Kv allowed(Permission permission, String key) {
@@ -206,8 +209,22 @@ final class AuthorizedKv implements Kv {
         if (!authorizer.allows(permission, Scope.below(volume, ""))) {
             kv.get()
                     .lease(lease, CallOptions.DEFAULT)
-                    .ifPresent(view ->
-                            view.keys().forEach(key -> authorizer.check(permission, Scope.key(volume, key))));
+                    .ifPresent(view -> checkKeysOf(
+                            view,
+                            key -> authorizer
+                                    .decide(permission, Scope.key(volume, key))
+                                    .allowed()));
+        }
+    }
+
+    /** The refusal names no key, because the sender has named only the lease. */
+    private void checkKeysOf(LeaseView lease, Predicate<String> isAllowed) {
+        if (!lease.keys().stream().allMatch(isAllowed)) {
+            throw new Problem(
+                    403,
+                    "forbidden",
+                    "user '" + authorizer.principal().name()
+                            + "' lacks the right for a key of this lease: use a lease of your own, or ask an administrator for a grant");
         }
     }
 
@@ -238,24 +255,13 @@ final class AuthorizedKv implements Kv {
     public Optional<LeaseView> lease(long lease, CallOptions call) {
         authorizer.checkWritesAnywhere(volume);
         Optional<LeaseView> found = kv.get().lease(lease, call);
-        found.ifPresent(view -> view.keys().forEach(key -> allowed(Permission.READ, key)));
+        found.ifPresent(view -> checkKeysOf(view, key -> authorizer.mayName(volume, key)));
         return found;
     }
 
     @Override
     public ChangeSet changes(ChangeQuery query, Duration wait) {
-        checkRange(KvOperations.range(query.prefix(), "", 1, query.keysOnly()).getRange());
-        ChangeSet set = kv.get().changes(query, wait);
-        return new ChangeSet(
-                set.changes().stream().map(this::withoutForeignKey).toList(), set.next(), set.more(), set.feed());
-    }
-
-    /** Hides where a file was renamed or copied from or to, if the reader has no access to that key. */
-    private Change withoutForeignKey(Change change) {
-        return change.getOtherKey().isEmpty()
-                        || authorizer.allows(Permission.READ, Scope.key(volume, change.getOtherKey()))
-                ? change
-                : change.toBuilder().clearOtherKey().build();
+        return feed.changes(query, wait);
     }
 
     @Override
@@ -278,12 +284,18 @@ final class AuthorizedKv implements Kv {
 
     @Override
     public ReadLogResponse log(long fromVersion, int limit, CallOptions call) {
-        return allowedBelow(Permission.READ, "").log(fromVersion, limit, call);
+        return withLog().log(fromVersion, limit, call);
     }
 
     @Override
     public Optional<LoggedCommand> logged(long version, CallOptions call) {
-        return allowedBelow(Permission.READ, "").logged(version, call);
+        return withLog().logged(version, call);
+    }
+
+    private Kv withLog() {
+        authorizer.requireGrants();
+        authorizer.checkReadsAll(volume, "");
+        return kv.get();
     }
 
     @Override

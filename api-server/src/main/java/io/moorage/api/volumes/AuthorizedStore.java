@@ -61,6 +61,14 @@ final class AuthorizedStore implements FileOperations {
         return store.get();
     }
 
+    /** The copy of a directory shows its names in another place. */
+    private void checkSource(String from) {
+        allowed(Permission.READ, from);
+        if (from.endsWith("/")) {
+            allowedBelow(Permission.LIST, from);
+        }
+    }
+
     private Problem changedMeanwhile(String key) {
         return new Problem(
                 403, "forbidden", "the tags or the ACL of " + volume + ":" + key + " no longer allow reading it");
@@ -124,7 +132,7 @@ final class AuthorizedStore implements FileOperations {
 
     @Override
     public TreeChange rename(String from, String to, Precondition source, Precondition target, CallOptions call) {
-        allowed(Permission.READ, from);
+        checkSource(from);
         allowed(Permission.DELETE, from);
         return allowed(Permission.WRITE, to).rename(from, to, source, target, call);
     }
@@ -138,7 +146,7 @@ final class AuthorizedStore implements FileOperations {
             String contentType,
             List<MetadataItem> metadata,
             CallOptions call) {
-        allowed(Permission.READ, from);
+        checkSource(from);
         return allowed(Permission.WRITE, to).copy(from, to, source, target, contentType, metadata, call);
     }
 
@@ -155,11 +163,35 @@ final class AuthorizedStore implements FileOperations {
 
     @Override
     public ListResponse list(String prefix, String delimiter, String startAfter, int limit, CallOptions call) {
-        return allowedBelow(Permission.LIST, prefix).list(prefix, delimiter, startAfter, limit, call);
+        ListResponse page = allowedBelow(Permission.LIST, prefix).list(prefix, delimiter, startAfter, limit, call);
+        return authorizer.allows(Permission.READ, Scope.below(volume, prefix))
+                ? page
+                : page.toBuilder()
+                        .clearEntries()
+                        .addAllEntries(page.getEntriesList().stream()
+                                .map(this::withoutDeniedMetadata)
+                                .toList())
+                        .build();
+    }
+
+    /** Metadata and extended attributes need the right to read the file, as with HEAD. */
+    private Entry withoutDeniedMetadata(Entry entry) {
+        if (authorizer.allows(Permission.READ, Scope.object(volume, entry.getKey(), () -> Optional.of(entry)))) {
+            return entry;
+        }
+        Entry.Builder shown = entry.toBuilder().clearMetadata();
+        if (entry.hasPosix()) {
+            shown.getPosixBuilder().clearAttributes();
+        }
+        return shown.build();
     }
 
     @Override
     public VolumeStore.UnreadableEntries unreadable(String startAfter) {
-        return allowedBelow(Permission.LIST, "").unreadable(startAfter);
+        VolumeStore.UnreadableEntries page = allowedBelow(Permission.LIST, "").unreadable(startAfter);
+        if (!page.kept().isEmpty()) {
+            authorizer.checkNotDenied("s3:ListBucketVersions", Scope.bucket(volume, ""));
+        }
+        return page;
     }
 }

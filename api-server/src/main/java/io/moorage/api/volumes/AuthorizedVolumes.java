@@ -44,7 +44,8 @@ public record AuthorizedVolumes(VolumeAccess volumes) {
 
     /** Opens a volume as keys. Missing volumes and missing rights are reported by its methods. */
     public Kv keys(HttpExchange exchange, String volume) {
-        return new AuthorizedKv(exchange, volume, () -> volumes.keyspaces().apply(findAndCharge(exchange, volume)));
+        return new AuthorizedKv(
+                exchange, volumes, volume, () -> volumes.keyspaces().apply(findAndCharge(exchange, volume)));
     }
 
     /**
@@ -129,7 +130,15 @@ public record AuthorizedVolumes(VolumeAccess volumes) {
     /** Checks the consistency of a volume, for a caller who may manage all of it. */
     public VolumeCheck check(HttpExchange exchange, String volume, boolean repair) {
         exchange.authorizer().check(Authorizer.Permission.MANAGE, Authorizer.Scope.below(volume, ""));
-        return volumes.check(volume, repair);
+        VolumeCheck check = volumes.check(volume, repair);
+        // Findings name keys, also those of earlier states.
+        if (!check.unreadableKeys().isEmpty() || check.references().getMisfitKeysCount() > 0) {
+            exchange.authorizer().checkNotDenied("s3:ListBucket", Authorizer.Scope.bucket(volume, ""));
+        }
+        if (!check.unreadableElsewhere().isEmpty() || check.references().getFaultsCount() > 0) {
+            exchange.authorizer().checkNotDenied("s3:ListBucketVersions", Authorizer.Scope.bucket(volume, ""));
+        }
+        return check;
     }
 
     /** Verifies a part of a volume's contents, for a caller who may manage all of it. */

@@ -10,6 +10,7 @@ import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.Kv.KvPutOptions;
 import io.moorage.client.kv.KvOperations;
 import io.moorage.protocol.Reasons;
@@ -17,6 +18,7 @@ import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.v1.Compare;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.KeyValue;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.Transact;
@@ -92,16 +94,28 @@ public final class SystemRecords<T> {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
             reader.transferTo(0, reader.entry().getSize(), out);
             return Optional.of(new Versioned<>(
-                    JSON.readValue(out.toByteArray(), type), reader.entry().getVersion()));
+                    parse(name, out.toByteArray()), reader.entry().getVersion()));
         } catch (IOException e) {
-            throw new MoorageException(
-                    ErrorCode.ERROR_CODE_INTERNAL,
-                    "record " + prefix + name + " of the system volume cannot be read: " + Reasons.of(e),
-                    0,
-                    false,
-                    Duration.ZERO,
-                    e);
+            throw unreadable(name, e);
         }
+    }
+
+    private T parse(String name, byte[] json) {
+        try {
+            return JSON.readValue(json, type);
+        } catch (IOException e) {
+            throw unreadable(name, e);
+        }
+    }
+
+    private MoorageException unreadable(String name, IOException e) {
+        return new MoorageException(
+                ErrorCode.ERROR_CODE_INTERNAL,
+                "record " + prefix + name + " of the system volume cannot be read: " + Reasons.of(e),
+                0,
+                false,
+                Duration.ZERO,
+                e);
     }
 
     /**
@@ -172,7 +186,19 @@ public final class SystemRecords<T> {
     /** All records whose names begin with {@code start}, by name and in their order. */
     public Map<String, T> all(String start) {
         Map<String, T> all = new LinkedHashMap<>();
-        names(start).forEach(name -> get(name).ifPresent(record -> all.put(name, record.value())));
+        String after = "";
+        do {
+            Kv.KvPage page = volumes.systemKeys().range(prefix + start, after, PAGE, false, reading);
+            for (KeyValue item : page.entries()) {
+                String name = item.getEntry().getKey().substring(prefix.length());
+                if (item.getValueOmitted()) {
+                    get(name).ifPresent(record -> all.put(name, record.value()));
+                } else {
+                    all.put(name, parse(name, item.getValue().toByteArray()));
+                }
+            }
+            after = page.next();
+        } while (!after.isEmpty());
         return all;
     }
 

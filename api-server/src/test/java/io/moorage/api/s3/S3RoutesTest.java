@@ -35,7 +35,7 @@ class S3RoutesTest {
         return new S3Routes(
                 null,
                 authorization,
-                new BucketOperations(null, null, null, null, authorization, null),
+                new BucketOperations(null, null, null, null, authorization, null, name -> {}),
                 new ObjectDeletes(authorization),
                 new FormUploads(null, authorization, encryption, null),
                 new BucketSettings(null, encryption),

@@ -11,6 +11,7 @@ import io.moorage.api.http.Listener;
 import io.moorage.api.limits.RateLimiter;
 import io.moorage.api.s3.auth.S3Signatures;
 import io.moorage.api.s3.auth.SignatureV4Verifier;
+import io.moorage.api.s3.auth.SignedPaths;
 import io.moorage.api.s3.sts.SecurityTokenService;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.FailedLogins;
@@ -82,13 +83,12 @@ class SecurityTokenServiceTest {
                 null,
                 null);
         sessions = new SessionTokens(keys, users);
-        SignatureV4Verifier signatures =
-                new SignatureV4Verifier(users::find, S3Server.MOUNTS, new FailedLogins(), sessions);
+        SignatureV4Verifier signatures = new SignatureV4Verifier(users::find, new FailedLogins(), sessions);
         TokenVerifier tokens =
                 new TokenVerifier(List::of, path -> cluster.documents().get(path));
         S3FrontEnd frontEnd = new S3FrontEnd(
                 S3RoutesTest.routes(),
-                new S3Signatures(signatures, List.of(), true),
+                new S3Signatures(signatures, new SignedPaths(S3Server.MOUNTS, 8000, 9000, name -> false), true),
                 null,
                 Authorizer.Policies.NONE,
                 null,

@@ -41,6 +41,7 @@ public final class StandbyTarget implements ReplicationTarget {
 
     private volatile boolean knowsPosixFields;
     private volatile boolean knowsHardLinks;
+    private boolean refusesBase;
 
     public StandbyTarget(Transport transport) {
         this(transport, Pace.UNLIMITED);
@@ -57,6 +58,7 @@ public final class StandbyTarget implements ReplicationTarget {
         knowsKeyNames = response.getKnowsKeyNames();
         knowsPosixFields = response.getKnowsPosixFields();
         knowsHardLinks = response.getKnowsHardLinks();
+        refusesBase = response.getRefusesBase();
         return response.getState();
     }
 
@@ -71,7 +73,8 @@ public final class StandbyTarget implements ReplicationTarget {
     }
 
     @Override
-    public void put(ReplicationState session, EntryReader reader, SharedPrefix shared) throws IOException {
+    public void put(ReplicationState session, EntryReader reader, SharedPrefix inBase) throws IOException {
+        SharedPrefix shared = refusesBase ? SharedPrefix.NONE : inBase;
         Entry entry = reader.entry().toBuilder().clearExtents().build();
         long size = entry.getSize();
         String keyName = EntryEncryption.keyName(entry.getAttributesList());

@@ -3,6 +3,7 @@ package io.moorage.console.files;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer.Permission;
+import io.moorage.api.security.Principal;
 import io.moorage.console.signin.Logins;
 import io.moorage.console.signin.Logins.SignInOrigin;
 import io.moorage.console.web.Href;
@@ -57,7 +58,7 @@ public final class SharedLinks {
 
     public void download(Visit visit) throws IOException {
         Optional<FileAddress> file = logins.unseal(PURPOSE, visit.param("token"), SharedFile.class)
-                .filter(shared -> logins.actAs(visit, shared.author(), "shared link"))
+                .filter(shared -> logins.actAs(visit, shared.author(), Principal.SHARED_LINK))
                 .map(shared -> new FileAddress(shared.volume(), shared.path(), ""));
         if (file.isEmpty() || FileFacts.find(visit, file.get()).isEmpty()) {
             throw new Problem(

@@ -75,7 +75,7 @@ public final class Logins {
         Optional<Login> login = login(visit);
         boolean isValid = login.isPresent()
                 && !signOuts.contains(login.get())
-                && actAs(visit, login.get().origin(), "console");
+                && actAs(visit, login.get().origin(), Principal.CONSOLE);
         if (isValid) {
             visit.setCsrfToken(login.orElseThrow().csrfToken());
         }
@@ -122,7 +122,7 @@ public final class Logins {
 
     /** Sets the cookie of a new login, with the first of the issuer's URLs for signing out that fits. */
     void begin(Visit visit, SignInOrigin origin, Duration lifetime, List<String> signOutUrls) {
-        if (!actAs(visit, origin, "console")) {
+        if (!actAs(visit, origin, Principal.CONSOLE)) {
             throw new Problem(
                     401,
                     "unauthenticated",

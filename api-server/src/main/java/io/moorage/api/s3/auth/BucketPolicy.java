@@ -6,6 +6,7 @@ import io.moorage.api.s3.http.S3Target;
 import io.moorage.api.security.Principal;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
@@ -87,7 +88,7 @@ public final class BucketPolicy {
             return resources.has(resource, request) && appliesToSome(request);
         }
 
-        /** Whether the statement applies to some resource of the bucket. A condition on unavailable tags holds for Deny, and fails for Allow. */
+        /** Whether the statement applies to some resource of the bucket. A condition that cannot be decided holds for Deny, and fails for Allow. */
         private boolean appliesToSome(PolicyRequest request) {
             return principals.has(request.principal(), allows)
                     && actions.has(request.action().toLowerCase(Locale.ROOT), request)
@@ -154,10 +155,34 @@ public final class BucketPolicy {
      * @param request its target is the bucket
      */
     public boolean deniesSome(PolicyRequest request, String prefix) {
+        return denialsOfSome(request, prefix).findAny().isPresent();
+    }
+
+    /**
+     * Returns the condition keys for lack of which the policy denies a request; none if it denies the request anyway.
+     *
+     * @param prefix of an operation on many keys
+     */
+    public List<String> undecidedKeys(PolicyRequest request, Optional<String> prefix) {
+        List<List<String>> byStatement = prefix.map(keys -> denialsOfSome(request, keys))
+                .orElseGet(() ->
+                        statements.stream().filter(statement -> !statement.allows() && statement.appliesTo(request)))
+                .map(statement -> statement.conditions().stream()
+                        .map(PolicyCondition::key)
+                        .filter(key -> !request.knows(key))
+                        .map(request::spelling)
+                        .toList())
+                .toList();
+        return byStatement.contains(List.of())
+                ? List.of()
+                : byStatement.stream().flatMap(List::stream).distinct().toList();
+    }
+
+    private Stream<Statement> denialsOfSome(PolicyRequest request, String prefix) {
         String bucket = request.target().bucket();
         boolean isListing = request.action().startsWith("s3:ListBucket");
         return statements.stream()
-                .anyMatch(statement -> !statement.allows()
+                .filter(statement -> !statement.allows()
                         && (statement.resources().hasSomeWith(bucket + "/" + prefix, request)
                                 || (isListing && statement.resources().has(bucket, request)))
                         && statement.appliesToSome(request));

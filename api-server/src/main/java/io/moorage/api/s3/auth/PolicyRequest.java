@@ -41,6 +41,11 @@ public record PolicyRequest(
     static final String REQUEST_TAG = "s3:requestobjecttag/";
     private static final String REQUEST_TAG_KEYS = "s3:requestobjecttagkeys";
 
+    private static final String VERSION_ID = "s3:VersionId";
+
+    /** In a context, this prefix marks a condition key whose value nothing can tell. That differs from a key that a request lacks. */
+    private static final String UNKNOWN = "unknown:";
+
     /** Separates the values of a key about tags, which cannot contain it. */
     private static final String TAG_SEPARATOR = "\n";
 
@@ -80,6 +85,11 @@ public record PolicyRequest(
             context.putAll(conditions);
             context.put("s3:prefix", scope.key());
         }
+        if (action.startsWith("s3:GetObjectVersion") && !context.containsKey(VERSION_ID)) {
+            // An earlier state may hold any version.
+            context = new TreeMap<>(context);
+            context.put(UNKNOWN + VERSION_ID, "");
+        }
         Supplier<Map<String, String>> tags = Map::of;
         if (ON_EXISTING_OBJECT.matcher(action).matches()) {
             tags = scope.entry() == null
@@ -87,12 +97,30 @@ public record PolicyRequest(
                     : () -> scope.entry().get().map(ObjectRecords::tags).orElse(Map.of());
         }
         return new PolicyRequest(
-                principal, action, new S3Target(scope.volume(), scope.isPrefix() ? "" : scope.key()), context, tags);
+                principal,
+                action,
+                new S3Target(scope.volume(), scope.isPrefix() ? "" : objectOf(scope.key())),
+                context,
+                tags);
+    }
+
+    /** Other APIs can name the file that holds the content of an object whose key ends with a slash. */
+    private static String objectOf(String key) {
+        return key.endsWith("/" + S3Target.CONTENT_OF_DIRECTORY) ? key.substring(0, key.length() - 1) : key;
     }
 
     /** Whether {@link #values} can tell the values of a condition key. */
     boolean knows(String key) {
-        return objectTags != null || !key.startsWith(EXISTING_TAG);
+        return key.startsWith(EXISTING_TAG) ? objectTags != null : !context.containsKey(UNKNOWN + key);
+    }
+
+    /** Returns an unknown condition key, which is given in lower case, as AWS spells it. */
+    String spelling(String key) {
+        return context.keySet().stream()
+                .filter((UNKNOWN + key)::equalsIgnoreCase)
+                .findFirst()
+                .map(marked -> marked.substring(UNKNOWN.length()))
+                .orElse(key.replace(EXISTING_TAG, "s3:ExistingObjectTag/"));
     }
 
     /** Returns the values of a condition key in lower case; none if the request lacks it. */
@@ -141,16 +169,27 @@ public record PolicyRequest(
         return context;
     }
 
-    /** The condition keys of a request to S3, with their values. */
-    public static Map<String, String> conditions(RequestHead head, ClientConnection client, Principal principal) {
-        Map<String, String> context = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        context.put("aws:SourceIp", client.address());
-        context.put("aws:SecureTransport", Boolean.toString(client.isSecure()));
-        if (!client.tlsVersion().isEmpty()) {
-            context.put("s3:TlsVersion", client.tlsVersion());
+    /**
+     * The condition keys of work that a principal has ordered, and that runs without a request. Those about the client are unknown.
+     *
+     * @param isSecure whether the data travels over TLS; empty if that is unknown too
+     */
+    public static Map<String, String> conditionsWithoutRequest(
+            Principal principal, Instant now, Optional<Boolean> isSecure) {
+        Map<String, String> context = conditions(principal, now);
+        for (String key : List.of("aws:SourceIp", "aws:Referer", "aws:UserAgent", "s3:TlsVersion")) {
+            context.put(UNKNOWN + key, "");
         }
-        context.put("aws:CurrentTime", head.received().toString());
-        context.put("aws:EpochTime", Long.toString(head.received().getEpochSecond()));
+        isSecure.ifPresentOrElse(
+                secure -> context.put("aws:SecureTransport", secure.toString()),
+                () -> context.put(UNKNOWN + "aws:SecureTransport", ""));
+        return context;
+    }
+
+    private static Map<String, String> conditions(Principal principal, Instant now) {
+        Map<String, String> context = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        context.put("aws:CurrentTime", now.toString());
+        context.put("aws:EpochTime", Long.toString(now.getEpochSecond()));
         context.put("aws:ResourceAccount", Owner.ACCOUNT);
         context.put("s3:ResourceAccount", Owner.ACCOUNT);
         context.put("aws:PrincipalType", principal.isAnonymous() ? "Anonymous" : "User");
@@ -159,6 +198,24 @@ public record PolicyRequest(
             context.put("aws:username", principal.name());
             context.put("aws:userid", principal.name());
             context.put("aws:PrincipalArn", "arn:aws:iam::" + Owner.ACCOUNT + ":user/" + principal.name());
+        }
+        return context;
+    }
+
+    /** The condition keys of a request to S3, with their values. */
+    public static Map<String, String> conditions(RequestHead head, ClientConnection client, Principal principal) {
+        Map<String, String> context = conditions(principal, head.received());
+        context.put("aws:SourceIp", client.address());
+        context.put("aws:SecureTransport", Boolean.toString(client.isSecure()));
+        if (!client.tlsVersion().isEmpty()) {
+            context.put("s3:TlsVersion", client.tlsVersion());
+        }
+        boolean isSharedLink = principal.credential().startsWith(Principal.SHARED_LINK);
+        if (isSharedLink || principal.credential().startsWith(Principal.CONSOLE)) {
+            // The console signs nothing. Its links count as presigned URLs, and its other calls as signed requests.
+            context.put("s3:authType", isSharedLink ? "REST-QUERY-STRING" : "REST-HEADER");
+            context.put("s3:signatureversion", SignatureV4.ALGORITHM);
+        } else if (!principal.isAnonymous()) {
             addSignature(head, context);
         }
         for (String header : new String[] {"if-match", "if-none-match"}) {

@@ -1,17 +1,17 @@
 package io.moorage.api.s3.auth;
 
+import com.google.common.collect.FluentIterable;
 import io.moorage.api.http.ClientConnection;
 import io.moorage.api.s3.auth.SignatureV4Verifier.Authentication;
 import io.moorage.api.s3.auth.SignatureV4Verifier.Signer;
 import io.moorage.api.s3.http.RequestHead;
+import io.moorage.api.s3.http.S3Address;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Target;
 import io.moorage.api.security.Principal;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -21,13 +21,12 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class S3Signatures {
     private final SignatureV4Verifier version4;
-    private final List<String> mounts;
+    private final SignedPaths signedPaths;
     private final boolean acceptsVersion2;
 
-    /** @param mounts paths below which S3 is served */
-    public S3Signatures(SignatureV4Verifier version4, List<String> mounts, boolean acceptsVersion2) {
+    public S3Signatures(SignatureV4Verifier version4, SignedPaths signedPaths, boolean acceptsVersion2) {
         this.version4 = version4;
-        this.mounts = List.copyOf(mounts);
+        this.signedPaths = signedPaths;
         this.acceptsVersion2 = acceptsVersion2;
     }
 
@@ -35,17 +34,16 @@ public final class S3Signatures {
      * Verifies headers and query string. A request without any signature is anonymous.
      *
      * @param head as it arrived
-     * @param bucketInHost of a virtual-hosted request; else ""
      * @throws S3Exception with the code that AWS sends
      */
-    public Authentication verify(RequestHead head, String bucketInHost, ClientConnection client) {
+    public Authentication verify(RequestHead head, S3Address address, ClientConnection client) {
         String authorization = head.headers().first("Authorization").orElse("");
         boolean isInHeader = authorization.startsWith(SignatureV2.SCHEME);
         boolean isInQuery = SignatureV2.isIn(head.query());
         boolean hasVersion4 = SignatureClaim.isIn(head.query()) || (!authorization.isEmpty() && !isInHeader);
         if (isInHeader == isInQuery || hasVersion4) {
             // Also refuses two signatures at once.
-            return version4.verify(head, client);
+            return version4.verify(head, paths(head, address), client);
         }
         checkAcceptsVersion2();
         RequestHead signed = head.withQueryAsHeaders(name -> true);
@@ -53,26 +51,26 @@ public final class S3Signatures {
         return version4.guarded(client, claim.accessKeyId(), () -> {
             Signer signer =
                     version4.signer(claim.accessKeyId(), signed.headers().first(SignatureV4Verifier.SECURITY_TOKEN));
-            claim.verify(signer.key().secret(), signed, paths(head.rawPath(), bucketInHost));
+            claim.verify(signer.key().secret(), signed, pathsOfVersion2(head, address));
             return new Authentication(signer.principal(), SignatureV4Verifier.payloadWithoutSignedChunks(head));
         });
     }
 
-    private Set<String> paths(String rawPath, String bucketInHost) {
-        Set<String> paths = new LinkedHashSet<>();
-        for (String path : SignatureV4Verifier.signedPaths(rawPath, mounts)) {
-            paths.add(bucketInHost.isEmpty() ? path : "/" + bucketInHost + path);
-            // Clients sign a bucket with a slash that its URL lacks.
-            String own = mounts.stream()
-                    .filter(mount -> S3Target.isBelow(path, mount))
-                    .findFirst()
-                    .map(mount -> path.substring(mount.length()))
-                    .orElse(path);
-            if (bucketInHost.isEmpty() && own.length() > 1 && own.indexOf('/', 1) < 0) {
-                paths.add(path + "/");
-            }
+    /** Returns the paths that a signature of Version 4 may cover. */
+    public Iterable<String> paths(RequestHead head, S3Address address) {
+        return signedPaths.of(head, address);
+    }
+
+    /** Version 2 signs the bucket as a part of the path, and not the host. So all that follows the bucket is the key. */
+    private Iterable<String> pathsOfVersion2(RequestHead head, S3Address address) {
+        if (!address.bucketInHost().isEmpty()) {
+            return SignedPaths.spellings("/" + address.bucketInHost() + address.path());
         }
-        return paths;
+        // Clients sign a bucket with a slash that its URL lacks.
+        boolean lacksSlash = address.target().level() == S3Target.Level.BUCKET
+                && !address.path().endsWith("/");
+        return FluentIterable.from(paths(head, address))
+                .transformAndConcat(path -> lacksSlash ? List.of(path, path + "/") : List.of(path));
     }
 
     /**

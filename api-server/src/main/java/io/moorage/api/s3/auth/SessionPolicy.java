@@ -60,7 +60,7 @@ public final class SessionPolicy implements Policies {
     @Override
     public Optional<Decision> decide(
             Principal principal, Supplier<Map<String, String>> conditions, String action, Scope scope) {
-        if (scope.isPrefix() && !scope.isBucket() && !action.equals(Permission.LIST.action())) {
+        if (scope.isPrefix() && !scope.isBucket() && !action.startsWith(Permission.LIST.action())) {
             return Optional.empty();
         }
         boolean isAllowed = statements.decide(PolicyRequest.of(principal, conditions.get(), action, scope))

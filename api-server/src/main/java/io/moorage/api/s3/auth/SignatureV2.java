@@ -10,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
 import java.util.Base64;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -110,21 +109,21 @@ record SignatureV2(String accessKeyId, String signature, String date, boolean is
      * @param paths that the client may have signed, each with the bucket
      * @throws S3Exception SignatureDoesNotMatch
      */
-    void verify(String secret, RequestHead options, Collection<String> paths) {
+    void verify(String secret, RequestHead options, Iterable<String> paths) {
         // Beside x-amz-date, AWS specifies an empty date. boto3 signs the header Date all the same.
         List<String> dates = !isLink && options.headers().has("x-amz-date") ? List.of("", date) : List.of(date);
         Set<String> candidates = new LinkedHashSet<>();
-        for (String signedDate : dates) {
-            for (String path : paths) {
+        for (String path : paths) {
+            for (String signedDate : dates) {
                 String start = start(options, signedDate) + path;
                 candidates.add(start + subresources(options.query(), true));
                 candidates.add(start + subresources(options.query(), isLink));
             }
+            if (candidates.stream().anyMatch(text -> SignatureV4.matches(sign(secret, text), signature))) {
+                return;
+            }
         }
-        if (candidates.stream().noneMatch(text -> SignatureV4.matches(sign(secret, text), signature))) {
-            throw SignatureV4Verifier.mismatch(
-                    accessKeyId, candidates.iterator().next(), signature);
-        }
+        throw SignatureV4Verifier.mismatch(accessKeyId, candidates.iterator().next(), signature);
     }
 
     private static String start(RequestHead options, String date) {

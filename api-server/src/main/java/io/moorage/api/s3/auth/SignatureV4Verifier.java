@@ -6,18 +6,15 @@ import io.moorage.api.http.ClientConnection;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.s3.auth.SignatureV4.Credential;
 import io.moorage.api.s3.body.Payload;
-import io.moorage.api.s3.http.Query;
 import io.moorage.api.s3.http.RequestHead;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Target;
 import io.moorage.api.security.FailedLogins;
 import io.moorage.api.security.Principal;
 import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.api.security.token.SessionTokens;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.protocol.Hashes;
-import io.moorage.protocol.PercentCoding;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -60,7 +57,6 @@ public final class SignatureV4Verifier {
     private static final String SECURITY_TOKEN_PARAMETER = "X-Amz-Security-Token";
 
     private static final String CONTENT_SHA256 = "x-amz-content-sha256";
-    private static final String CREDENTIAL_FIELD = "Credential=";
     private static final int MAX_SIGNING_KEYS = 10_000;
 
     /** The client chooses the region, which is a part of the name. */
@@ -82,7 +78,6 @@ public final class SignatureV4Verifier {
     }
 
     private final Function<String, Optional<AccessKey>> keys;
-    private final List<String> mounts;
     private final FailedLogins failures;
     private final SessionTokens sessions;
 
@@ -94,44 +89,20 @@ public final class SignatureV4Verifier {
 
     /**
      * @param keys finds an access key by its id; called for every signed request
-     * @param mounts paths below which S3 is served, such as "/s3". Proxies may add or strip them after the client has
-     *     signed
      * @param sessions verifies temporary credentials
      */
     public SignatureV4Verifier(
-            Function<String, Optional<AccessKey>> keys,
-            List<String> mounts,
-            FailedLogins failures,
-            SessionTokens sessions) {
+            Function<String, Optional<AccessKey>> keys, FailedLogins failures, SessionTokens sessions) {
         this.keys = keys;
-        this.mounts = List.copyOf(mounts);
         this.failures = failures;
         this.sessions = sessions;
     }
 
     /**
-     * Verifies a request unless its address has sent too many wrong signatures.
-     *
-     * @throws S3Exception as {@link #verify(RequestHead)}; SlowDown after many failures
+     * Verifies a request to the JSON APIs, whose path must have arrived as it was signed.
      */
     public Authentication verify(RequestHead head, ClientConnection client) {
-        String key = head.headers()
-                .first("Authorization")
-                .or(() -> head.query().first("X-Amz-Credential"))
-                .orElse("");
-        int field = key.lastIndexOf(CREDENTIAL_FIELD);
-        String credential = field < 0 ? key : key.substring(field + CREDENTIAL_FIELD.length());
-        return guarded(client, beforeSlash(credential), () -> verify(head));
-    }
-
-    /** As {@link #verify(RequestHead, ClientConnection)}, for {@link #verifyForm(Map)}. */
-    public Principal verifyForm(Map<String, String> fields, ClientConnection client) {
-        return guarded(client, beforeSlash(fields.getOrDefault("x-amz-credential", "")), () -> verifyForm(fields));
-    }
-
-    private static String beforeSlash(String credential) {
-        int slash = credential.indexOf('/');
-        return slash < 0 ? credential : credential.substring(0, slash);
+        return verify(head, SignedPaths.spellings(head.rawPath()), client);
     }
 
     /**
@@ -140,7 +111,8 @@ public final class SignatureV4Verifier {
      *
      * @throws S3Exception with the code that S3 would send
      */
-    public AccessKey verifySecurityTokenRequest(RequestHead head, byte[] body, ClientConnection client) {
+    public AccessKey verifySecurityTokenRequest(
+            RequestHead head, Iterable<String> paths, byte[] body, ClientConnection client) {
         String authorization = head.headers()
                 .first("Authorization")
                 .orElseThrow(() -> new S3Exception(
@@ -156,6 +128,7 @@ public final class SignatureV4Verifier {
                     SignatureV4.signingKey(key.secret(), claim.credential().scope());
             verifySignature(
                     head,
+                    paths,
                     claim,
                     signingKey,
                     List.of(HexFormat.of().formatHex(Hashes.newSha256().digest(body))));
@@ -184,9 +157,10 @@ public final class SignatureV4Verifier {
     /**
      * Verifies headers and query string. A request without any signature is anonymous, which is no error.
      *
-     * @throws S3Exception with the code that AWS sends
+     * @param paths that the client may have signed
+     * @throws S3Exception with the code that AWS sends; SlowDown after many wrong signatures
      */
-    Authentication verify(RequestHead head) {
+    Authentication verify(RequestHead head, Iterable<String> paths, ClientConnection client) {
         Optional<String> authorization = head.headers().first("Authorization").filter(value -> !value.isEmpty());
         boolean presigned = SignatureClaim.isIn(head.query());
         boolean version2 = head.query().has("AWSAccessKeyId") && head.query().has("Signature");
@@ -200,10 +174,16 @@ public final class SignatureV4Verifier {
         if (version2) {
             throw unsupportedVersion();
         }
-        if (authorization.isPresent()) {
-            return verifyHeader(head, SignatureClaim.fromHeader(authorization.get(), head.headers(), "s3"));
+        if (authorization.isEmpty() && !presigned) {
+            return anonymous(head);
         }
-        return presigned ? verifyPresigned(head, SignatureClaim.fromQuery(head.query())) : anonymous(head);
+        SignatureClaim claim = presigned
+                ? SignatureClaim.fromQuery(head.query())
+                : SignatureClaim.fromHeader(authorization.get(), head.headers(), "s3");
+        return guarded(
+                client,
+                claim.credential().accessKeyId(),
+                () -> presigned ? verifyPresigned(head, paths, claim) : verifyHeader(head, paths, claim));
     }
 
     static S3Exception unsupportedVersion() {
@@ -230,14 +210,14 @@ public final class SignatureV4Verifier {
         return Payload.of(kind, contentSha256, Optional.empty());
     }
 
-    private Authentication verifyHeader(RequestHead head, SignatureClaim claim) {
+    private Authentication verifyHeader(RequestHead head, Iterable<String> paths, SignatureClaim claim) {
         String contentSha256 = head.headers()
                 .first(CONTENT_SHA256)
                 .orElseThrow(() -> new S3Exception(
                         S3ErrorCode.INVALID_REQUEST, "Missing required header for this request: " + CONTENT_SHA256));
         Payload.Kind kind = Payload.Kind.parse(contentSha256);
         checkSkew(head, claim.signedAt(), claim.timestamp());
-        return verify(head, claim, kind, contentSha256, List.of(contentSha256));
+        return verify(head, paths, claim, kind, contentSha256, List.of(contentSha256));
     }
 
     static void checkSkew(RequestHead head, Instant signedAt, String asSent) {
@@ -250,7 +230,7 @@ public final class SignatureV4Verifier {
         }
     }
 
-    private Authentication verifyPresigned(RequestHead head, SignatureClaim claim) {
+    private Authentication verifyPresigned(RequestHead head, Iterable<String> paths, SignatureClaim claim) {
         Instant now = head.received();
         if (claim.signedAt().isAfter(now.plus(MAX_SKEW))) {
             throw new S3Exception(S3ErrorCode.ACCESS_DENIED, "Request is not valid yet")
@@ -271,12 +251,13 @@ public final class SignatureV4Verifier {
         // A client that presigns a URL seldom knows the body: most sign UNSIGNED-PAYLOAD, whatever header the uploader
         // sends.
         Set<String> signedPayloads = new LinkedHashSet<>(List.of(contentSha256, Payload.UNSIGNED_HEADER));
-        return verify(head, claim, Payload.Kind.parse(contentSha256), contentSha256, signedPayloads);
+        return verify(head, paths, claim, Payload.Kind.parse(contentSha256), contentSha256, signedPayloads);
     }
 
     /** @param signedPayloads values that may stand for the body in the canonical request */
     private Authentication verify(
             RequestHead head,
+            Iterable<String> paths,
             SignatureClaim claim,
             Payload.Kind kind,
             String contentSha256,
@@ -287,7 +268,7 @@ public final class SignatureV4Verifier {
                 claim.isPresigned()
                         ? head.query().first(SECURITY_TOKEN_PARAMETER)
                         : head.headers().first(SECURITY_TOKEN));
-        byte[] signingKey = verifiedKey(head, claim, signer.key().secret(), signedPayloads);
+        byte[] signingKey = verifiedKey(head, paths, claim, signer.key().secret(), signedPayloads);
         ChunkSignatures chunks = new ChunkSignatures(
                 signingKey, claim.timestamp(), claim.credential().scope(), claim.signature());
         return new Authentication(signer.principal(), Payload.of(kind, contentSha256, Optional.of(chunks)));
@@ -295,13 +276,17 @@ public final class SignatureV4Verifier {
 
     /** Verifies the signature, and returns its key. Only such a key is cached, so that strangers cannot fill the cache. */
     private byte[] verifiedKey(
-            RequestHead head, SignatureClaim claim, String secret, Collection<String> signedPayloads) {
+            RequestHead head,
+            Iterable<String> paths,
+            SignatureClaim claim,
+            String secret,
+            Collection<String> signedPayloads) {
         String name = claim.credential().scope() + "/" + secret;
         byte[] cached = signingKeys.getIfPresent(name);
         byte[] signingKey = cached == null
                 ? SignatureV4.signingKey(secret, claim.credential().scope())
                 : cached;
-        verifySignature(head, claim, signingKey, signedPayloads);
+        verifySignature(head, paths, claim, signingKey, signedPayloads);
         if (cached == null && name.length() <= MAX_CACHED_NAME_LENGTH) {
             signingKeys.put(name, signingKey);
         }
@@ -357,10 +342,14 @@ public final class SignatureV4Verifier {
     }
 
     private void verifySignature(
-            RequestHead head, SignatureClaim claim, byte[] signingKey, Collection<String> signedPayloads) {
+            RequestHead head,
+            Iterable<String> paths,
+            SignatureClaim claim,
+            byte[] signingKey,
+            Collection<String> signedPayloads) {
         String query = head.query().canonical(SignatureClaim.SIGNATURE_PARAMETER);
         String firstCandidate = null;
-        for (String path : signedPaths(head.rawPath(), mounts)) {
+        for (String path : paths) {
             for (String payload : signedPayloads) {
                 String canonicalRequest = SignatureV4.canonicalRequest(
                         head.method(), path, query, head.headers(), claim.signedHeaders(), payload);
@@ -387,26 +376,6 @@ public final class SignatureV4Verifier {
     }
 
     /**
-     * The paths that a client may have signed when this one arrived: with and without each mount path, which a proxy
-     * may have added or stripped, and each encoded as S3 specifies and as it was sent. Bucket and key are always taken
-     * from the path that arrived.
-     */
-    static Set<String> signedPaths(String rawPath, List<String> mounts) {
-        Set<String> raw = new LinkedHashSet<>();
-        raw.add(rawPath);
-        for (String mount : mounts) {
-            String other = S3Target.isBelow(rawPath, mount) ? rawPath.substring(mount.length()) : mount + rawPath;
-            raw.add(other.isEmpty() ? "/" : other);
-        }
-        Set<String> paths = new LinkedHashSet<>();
-        for (String path : raw) {
-            paths.add(PercentCoding.encodePath(Query.decode(path, false)));
-            paths.add(path);
-        }
-        return paths;
-    }
-
-    /**
      * Verifies the signature of a form's policy (Amazon S3 API reference, "Browser-based uploads using POST"). {@link
      * PostPolicy} checks what the policy allows.
      *
@@ -414,7 +383,7 @@ public final class SignatureV4Verifier {
      * @return {@link Principal#ANONYMOUS} if the form has neither policy nor signature
      * @throws S3Exception InvalidArgument, InvalidAccessKeyId, SignatureDoesNotMatch; InvalidRequest for Version 2
      */
-    Principal verifyForm(Map<String, String> fields) {
+    Principal verifyForm(Map<String, String> fields, ClientConnection client) {
         if (fields.containsKey("awsaccesskeyid") || fields.containsKey("signature")) {
             throw unsupportedVersion();
         }
@@ -436,12 +405,15 @@ public final class SignatureV4Verifier {
                         "X-Amz-Credential",
                         credentialField));
         checkFormDate(requiredField(fields, "x-amz-date"), credential);
-        Signer signer = signer(credential.accessKeyId(), Optional.ofNullable(fields.get(SECURITY_TOKEN)));
-        String expected = SignatureV4.sign(SignatureV4.signingKey(signer.key().secret(), credential.scope()), policy);
-        if (!SignatureV4.matches(expected, signature)) {
-            throw mismatch(credential.accessKeyId(), policy, signature);
-        }
-        return signer.principal();
+        return guarded(client, credential.accessKeyId(), () -> {
+            Signer signer = signer(credential.accessKeyId(), Optional.ofNullable(fields.get(SECURITY_TOKEN)));
+            String expected =
+                    SignatureV4.sign(SignatureV4.signingKey(signer.key().secret(), credential.scope()), policy);
+            if (!SignatureV4.matches(expected, signature)) {
+                throw mismatch(credential.accessKeyId(), policy, signature);
+            }
+            return signer.principal();
+        });
     }
 
     private static void checkFormDate(String date, Credential credential) {

@@ -187,6 +187,10 @@ public final class Authorization {
                 ? Scope.bucket(bucket.name(), isRead ? exchange.query("prefix").orElse("") : "")
                 : Scope.object(bucket.name(), key, () -> lookUp(bucket, key, version));
         Permission needed = new Permission(permission.action(version.isPresent()), permission.access());
+        // The rights for a lock or a bypass concern the same version as the request.
+        if (permission.action().contains("[Version]") || version.isPresent()) {
+            exchange.implyVersion(version);
+        }
         if (!authorizer.decide(needed, scope).allowed()) {
             boolean isMissing = isRead
                     && !key.isEmpty()

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -43,14 +44,18 @@ public final class BucketOperations {
     private final BucketRegistry registry;
     private final Authorization authorization;
     private final AccessControlLists acls;
+    private final Consumer<String> forgetWebhooks;
 
+    /** @param forgetWebhooks deletes the webhooks of the deleted volumes with a name */
     public BucketOperations(
             ApiConfig.S3 config,
             ControlPlane plane,
             VolumeSettings settings,
             BucketRegistry registry,
             Authorization authorization,
-            AccessControlLists acls) {
+            AccessControlLists acls,
+            Consumer<String> forgetWebhooks) {
+        this.forgetWebhooks = forgetWebhooks;
         this.acls = acls;
         this.config = config;
         this.plane = plane;
@@ -98,6 +103,7 @@ public final class BucketOperations {
 
     /** Returns false if another request has created the bucket meanwhile. */
     private boolean create(String name, int replicas, S3Settings s3, boolean lock) {
+        forgetWebhooks.accept(name);
         try {
             return settings.create(
                     new VolumeRequest(

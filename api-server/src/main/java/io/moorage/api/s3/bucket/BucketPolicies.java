@@ -74,11 +74,13 @@ public final class BucketPolicies implements Policies {
             boolean mayRepair = REPAIRS.contains(action)
                     && (principal.is(bucket.owner()) || principal.clusterRole() == ClusterRole.ADMIN);
             boolean isShutOut = principal.isAnonymous() && bucket.blocks(PublicAccessBlock::restrictPublicBuckets);
+            Optional<String> prefix = Optional.of(scope.key()).filter(key -> scope.isPrefix() && !scope.isBucket());
             return decide(
                             bucket,
-                            policy -> scope.isPrefix() && !scope.isBucket()
-                                    ? decideForAll(policy, request, scope.key())
-                                    : decideForOne(policy, request))
+                            policy -> prefix.isPresent()
+                                    ? decideForAll(policy, request, prefix.get())
+                                    : decideForOne(policy, request),
+                            policy -> policy.undecidedKeys(request, prefix))
                     .filter(decision -> decision.allowed() ? !isShutOut : !mayRepair);
         });
     }
@@ -187,7 +189,7 @@ public final class BucketPolicies implements Policies {
         return registry.find(volume)
                 .map(bucket -> {
                     List<String> causes = new ArrayList<>();
-                    if (decide(bucket, policy -> Optional.of(policy.isPublic()))
+                    if (decide(bucket, policy -> Optional.of(policy.isPublic()), policy -> List.of())
                             .filter(Decision::allowed)
                             .isPresent()) {
                         causes.add("its policy");
@@ -203,11 +205,26 @@ public final class BucketPolicies implements Policies {
                 .orElse("");
     }
 
-    /** @param isAllowed empty if the policy says nothing */
-    private static Optional<Decision> decide(Bucket bucket, Function<BucketPolicy, Optional<Boolean>> isAllowed) {
+    /**
+     * @param isAllowed empty if the policy says nothing
+     * @param undecidedKeys of a denial
+     */
+    private static Optional<Decision> decide(
+            Bucket bucket,
+            Function<BucketPolicy, Optional<Boolean>> isAllowed,
+            Function<BucketPolicy, List<String>> undecidedKeys) {
         String rule = "policy of volume " + bucket.name();
         try {
-            return bucket.policy().flatMap(isAllowed).map(allowed -> new Decision(allowed, rule));
+            return bucket.policy()
+                    .flatMap(policy -> isAllowed.apply(policy).map(allowed -> {
+                        List<String> keys = allowed ? List.of() : undecidedKeys.apply(policy);
+                        return new Decision(
+                                allowed,
+                                keys.isEmpty()
+                                        ? rule
+                                        : rule + ", whose Deny depends on " + String.join(" and ", keys)
+                                                + ", which cannot be known here");
+                    }));
         } catch (S3Exception e) {
             return Optional.of(new Decision(false, rule + ", which is not valid: " + e.getMessage()));
         }

@@ -281,6 +281,11 @@ public final class BucketSettings {
 
     public void putReplication(S3Exchange exchange, Bucket bucket) throws IOException {
         checkMayUseSites(exchange);
+        try {
+            exchange.http().authorizer().checkReadsAll(bucket.name(), "");
+        } catch (Problem e) {
+            throw new S3Exception(S3ErrorCode.ACCESS_DENIED, e.getMessage());
+        }
         ReplicateTo target = ReplicationDocument.read(body(exchange));
         change(bucket, spec -> {
             // S3's document lacks the other fields.

@@ -38,6 +38,9 @@ public final class S3Exchange {
     /** The headers that policies see. */
     private Headers conditionHeaders;
 
+    /** The version that policies see. It is not the one in the query for the source of a copy, or a key of DeleteObjects. */
+    private Optional<String> conditionVersion = Optional.empty();
+
     /** Null until {@link #document} has read the body. */
     private byte[] document;
 
@@ -55,10 +58,19 @@ public final class S3Exchange {
         this.policies = policies;
         this.conditionHeaders = head.headers();
         Principal principal = authentication.principal();
-        http.setAuthorizer(new Authorizer(
-                principal,
-                () -> PolicyRequest.conditions(head.withHeaders(conditionHeaders), http.client(), principal),
-                policies));
+        http.setAuthorizer(new Authorizer(principal, () -> conditions(principal), policies));
+    }
+
+    private Map<String, String> conditions(Principal principal) {
+        Map<String, String> conditions =
+                PolicyRequest.conditions(head.withHeaders(conditionHeaders), http.client(), principal);
+        conditions.compute("s3:VersionId", (key, inQuery) -> conditionVersion.orElse(null));
+        return conditions;
+    }
+
+    /** Makes policies see the version that the next decisions are about. */
+    public void implyVersion(Optional<String> version) { // Leading zeros name the same version.
+        conditionVersion = version.map(id -> id.replaceFirst("^0+(?=\\d)", ""));
     }
 
     /** Makes policies see these options instead of those in the headers: the ones in the body, or those of a multipart upload. */

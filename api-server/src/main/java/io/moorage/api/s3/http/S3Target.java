@@ -43,9 +43,11 @@ public record S3Target(String bucket, String key) {
      * @throws S3Exception InvalidURI, KeyTooLongError
      */
     public static S3Target parse(String rawPath, String mount, String host, List<String> domains) {
-        String path = isBelow(rawPath, mount) ? rawPath.substring(mount.length()) : rawPath;
+        return S3Address.parse(rawPath, mount, bucketInHost(host, domains)).target();
+    }
+
+    static S3Target of(String path, String virtualHost) {
         String rest = path.startsWith("/") ? path.substring(1) : path;
-        String virtualHost = bucketInHost(host, domains);
         if (!virtualHost.isEmpty()) {
             return new S3Target(virtualHost, key(rest));
         }

@@ -1,5 +1,6 @@
 package io.moorage.api.s3.notification;
 
+import io.moorage.api.errors.Problem;
 import io.moorage.api.feed.NotificationRule;
 import io.moorage.api.feed.Notifications;
 import io.moorage.api.s3.bucket.Bucket;
@@ -9,8 +10,6 @@ import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlReader;
 import io.moorage.api.s3.http.XmlWriter;
-import io.moorage.api.security.Authorizer.Permission;
-import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.users.Users.User;
 import io.moorage.protocol.KeyPrefixes;
 import java.io.ByteArrayInputStream;
@@ -45,13 +44,14 @@ public final class BucketNotifications {
     public void put(S3Exchange exchange, Bucket bucket) throws IOException {
         List<NotificationRule> rules = read(new ByteArrayInputStream(exchange.document(MAX_DOCUMENT_BYTES)));
         if (!rules.isEmpty()) {
-            // Events name the keys of the whole bucket, and outlive a session.
-            if (!exchange.http()
-                    .authorizer()
-                    .decide(Permission.READ, Scope.below(bucket.name(), ""))
-                    .allowed()) {
+            try {
+                rules.stream()
+                        .flatMap(NotificationRule::prefixes)
+                        .forEach(prefix -> exchange.http().authorizer().checkReadsAll(bucket.name(), prefix));
+            } catch (Problem e) {
                 throw new S3Exception(
-                        S3ErrorCode.ACCESS_DENIED, "Notifications need a grant to read the whole bucket.");
+                        S3ErrorCode.ACCESS_DENIED,
+                        "Notifications need a grant to read and list all keys that they select: " + e.getMessage());
             }
             if (!bucket.hasChangeFeed()) {
                 throw new S3Exception(

@@ -119,7 +119,7 @@ public final class SecurityTokenService {
         }
     }
 
-    public void handle(HttpExchange http, RequestHead head) throws IOException {
+    public void handle(HttpExchange http, RequestHead head, Iterable<String> signedPaths) throws IOException {
         http.setOperation("SecurityTokenService");
         http.context().header("x-amzn-RequestId", http.requestId());
         http.context().header("Cache-Control", "no-store");
@@ -135,8 +135,8 @@ public final class SecurityTokenService {
             }
             XmlDocument result = switch (action) {
                 case "AssumeRoleWithWebIdentity" -> assumeRoleWithWebIdentity(http, parameters);
-                case "AssumeRole" -> assumeRole(http, parameters, head, body);
-                case "GetCallerIdentity" -> getCallerIdentity(http, parameters, head, body);
+                case "AssumeRole" -> assumeRole(http, parameters, head, signedPaths, body);
+                case "GetCallerIdentity" -> getCallerIdentity(http, parameters, head, signedPaths, body);
                 default ->
                     throw new StsException(
                             400, "InvalidAction", "Action '" + action + "' is not supported; use one of " + ACTIONS);
@@ -218,10 +218,15 @@ public final class SecurityTokenService {
         }
     }
 
-    private XmlDocument assumeRole(HttpExchange http, Map<String, String> parameters, RequestHead head, byte[] body) {
+    private XmlDocument assumeRole(
+            HttpExchange http,
+            Map<String, String> parameters,
+            RequestHead head,
+            Iterable<String> signedPaths,
+            byte[] body) {
         // Only a trust policy could ask for an ExternalId, and no role has one.
         refuseOthers(parameters, ROLE_ARN, ROLE_SESSION_NAME, DURATION_SECONDS, POLICY, "ExternalId");
-        AccessKey key = signer(http, head, body);
+        AccessKey key = signer(http, head, signedPaths, body);
         // MinIO's clients send neither.
         parameters.putIfAbsent(
                 ROLE_ARN,
@@ -250,9 +255,13 @@ public final class SecurityTokenService {
     }
 
     private XmlDocument getCallerIdentity(
-            HttpExchange http, Map<String, String> parameters, RequestHead head, byte[] body) {
+            HttpExchange http,
+            Map<String, String> parameters,
+            RequestHead head,
+            Iterable<String> signedPaths,
+            byte[] body) {
         refuseOthers(parameters);
-        AccessKey key = signer(http, head, body);
+        AccessKey key = signer(http, head, signedPaths, body);
         Optional<Session> session = session(key, head);
         return xml -> {
             xml.text(
@@ -267,8 +276,8 @@ public final class SecurityTokenService {
         };
     }
 
-    private AccessKey signer(HttpExchange http, RequestHead head, byte[] body) {
-        AccessKey key = signatures.verifySecurityTokenRequest(head, body, http.client());
+    private AccessKey signer(HttpExchange http, RequestHead head, Iterable<String> signedPaths, byte[] body) {
+        AccessKey key = signatures.verifySecurityTokenRequest(head, signedPaths, body, http.client());
         setPrincipal(http, Principal.ofKey(key.user(), key.id()));
         return key;
     }

@@ -61,13 +61,14 @@ class PostPolicyTest {
 
     @Test
     void exampleOfAws() {
-        assertThat(verifier.verifyForm(form()).name()).isEqualTo("ann");
+        assertThat(verifier.verifyForm(form(), TestKeys.newClient()).name()).isEqualTo("ann");
         PostPolicy.parse(POLICY).check(form(), Instant.parse("2015-12-30T11:59:59Z"));
     }
 
     @Test
     void invalidSignatures() {
-        assertThat(verifier.verifyForm(Map.of("key", "a")).isAnonymous()).isTrue();
+        assertThat(verifier.verifyForm(Map.of("key", "a"), TestKeys.newClient()).isAnonymous())
+                .isTrue();
         for (Object[] change : new Object[][] {
             {"policy", POLICY.replace('I', 'J'), S3ErrorCode.SIGNATURE_DOES_NOT_MATCH},
             {"x-amz-signature", "", S3ErrorCode.INVALID_ARGUMENT},
@@ -77,7 +78,8 @@ class PostPolicyTest {
         }) {
             Map<String, String> fields = form();
             fields.put((String) change[0], (String) change[1]);
-            S3Exception refused = catchThrowableOfType(S3Exception.class, () -> verifier.verifyForm(fields));
+            S3Exception refused =
+                    catchThrowableOfType(S3Exception.class, () -> verifier.verifyForm(fields, TestKeys.newClient()));
             assertThat(refused.code()).as((String) change[0]).isEqualTo(change[2]);
         }
     }

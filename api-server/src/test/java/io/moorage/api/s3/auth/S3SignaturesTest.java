@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.moorage.api.http.ClientConnection;
 import io.moorage.api.s3.http.Headers;
 import io.moorage.api.s3.http.RequestHead;
+import io.moorage.api.s3.http.S3Address;
 import io.moorage.api.security.FailedLogins;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
@@ -35,19 +36,24 @@ class S3SignaturesTest {
             "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY",
             new User("john", ID, false, ClusterRole.NONE, List.of(), List.of(), Instant.EPOCH));
     private final SignatureV4Verifier version4 =
-            new SignatureV4Verifier(id -> Optional.of(key), List.of(), new FailedLogins(), null);
+            new SignatureV4Verifier(id -> Optional.of(key), new FailedLogins(), null);
 
     @Test
     void exampleOfAwsIsAcceptedForItsBucketOnly() {
-        S3Signatures signatures = new S3Signatures(version4, List.of(), true);
-        assertThat(signatures.verify(GET, "johnsmith", CLIENT).principal().name())
+        S3Signatures signatures = new S3Signatures(version4, TestKeys.NO_MOUNTS, true);
+        assertThat(signatures
+                        .verify(GET, S3Address.parse(GET.rawPath(), "", "johnsmith"), CLIENT)
+                        .principal()
+                        .name())
                 .isEqualTo("john");
-        assertThatThrownBy(() -> signatures.verify(GET, "other", CLIENT)).hasMessageContaining("does not match");
+        assertThatThrownBy(() -> signatures.verify(GET, S3Address.parse(GET.rawPath(), "", "other"), CLIENT))
+                .hasMessageContaining("does not match");
     }
 
     @Test
     void settingAndOtherApisRefuseVersion2() {
-        assertThatThrownBy(() -> new S3Signatures(version4, List.of(), false).verify(GET, "johnsmith", CLIENT))
+        assertThatThrownBy(() -> new S3Signatures(version4, TestKeys.NO_MOUNTS, false)
+                        .verify(GET, S3Address.parse(GET.rawPath(), "", "johnsmith"), CLIENT))
                 .hasMessageContaining("AWS4-HMAC-SHA256");
         assertThatThrownBy(() -> version4.verify(GET, CLIENT)).hasMessageContaining("AWS4-HMAC-SHA256");
     }

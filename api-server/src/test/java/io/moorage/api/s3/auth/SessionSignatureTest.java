@@ -53,7 +53,7 @@ class SessionSignatureTest {
         sessions = new SessionTokens(
                 Files.writeString(directory.resolve("keys"), "one AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="),
                 users);
-        verifier = new SignatureV4Verifier(users::find, List.of(), new FailedLogins(), sessions);
+        verifier = new SignatureV4Verifier(users::find, new FailedLogins(), sessions);
         session = sessions.issue(ANN, "laptop", Origin.ofAccessKey("KEY"), Duration.ofHours(1));
         expired = sessions.issue(ANN, "laptop", Origin.ofAccessKey("KEY"), Duration.ofSeconds(-1));
     }
@@ -115,21 +115,32 @@ class SessionSignatureTest {
     void headersUrlsAndFormsMaySendASessionToken() {
         AccessKey key = session.session().key();
         Principal ann = Principal.ofKey(ANN, key.id());
-        assertThat(verifier.verify(inHeader(key, session.token())).principal()).isEqualTo(ann);
-        assertThat(verifier.verify(inQuery(key, session.token())).principal()).isEqualTo(ann);
-        assertThat(verifier.verifyForm(inForm(key, session.token()))).isEqualTo(ann);
+        assertThat(verifier.verify(inHeader(key, session.token()), TestKeys.newClient())
+                        .principal())
+                .isEqualTo(ann);
+        assertThat(verifier.verify(inQuery(key, session.token()), TestKeys.newClient())
+                        .principal())
+                .isEqualTo(ann);
+        assertThat(verifier.verifyForm(inForm(key, session.token()), TestKeys.newClient()))
+                .isEqualTo(ann);
     }
 
     @Test
     void expiredAndWrongTokens() {
         AccessKey old = expired.session().key();
-        refuse(S3ErrorCode.EXPIRED_TOKEN, () -> verifier.verify(inHeader(old, expired.token())));
-        refuse(S3ErrorCode.EXPIRED_TOKEN, () -> verifier.verify(inQuery(old, expired.token())));
-        refuse(S3ErrorCode.EXPIRED_TOKEN, () -> verifier.verifyForm(inForm(old, expired.token())));
-        refuse(S3ErrorCode.INVALID_TOKEN, () -> verifier.verify(inHeader(old, session.token())));
+        refuse(S3ErrorCode.EXPIRED_TOKEN, () -> verifier.verify(inHeader(old, expired.token()), TestKeys.newClient()));
+        refuse(S3ErrorCode.EXPIRED_TOKEN, () -> verifier.verify(inQuery(old, expired.token()), TestKeys.newClient()));
+        refuse(
+                S3ErrorCode.EXPIRED_TOKEN,
+                () -> verifier.verifyForm(inForm(old, expired.token()), TestKeys.newClient()));
+        refuse(S3ErrorCode.INVALID_TOKEN, () -> verifier.verify(inHeader(old, session.token()), TestKeys.newClient()));
         AccessKey guessed = new AccessKey(session.session().key().id(), "guessed", ANN);
-        refuse(S3ErrorCode.SIGNATURE_DOES_NOT_MATCH, () -> verifier.verify(inHeader(guessed, session.token())));
-        refuse(S3ErrorCode.INVALID_TOKEN, () -> verifier.verify(inHeader(new AccessKey("KEY", "secret", ANN), "t")));
+        refuse(
+                S3ErrorCode.SIGNATURE_DOES_NOT_MATCH,
+                () -> verifier.verify(inHeader(guessed, session.token()), TestKeys.newClient()));
+        refuse(
+                S3ErrorCode.INVALID_TOKEN,
+                () -> verifier.verify(inHeader(new AccessKey("KEY", "secret", ANN), "t"), TestKeys.newClient()));
     }
 
     /** What botocore 1.43 sends for {@code aws sts get-caller-identity}. */
@@ -137,10 +148,7 @@ class SessionSignatureTest {
     void requestOfBotocoreToTheSecurityTokenService() {
         String id = "AKIAIOSFODNN7EXAMPLE";
         SignatureV4Verifier known = new SignatureV4Verifier(
-                TestKeys.withSecret("wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"),
-                List.of(),
-                new FailedLogins(),
-                sessions);
+                TestKeys.withSecret("wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"), new FailedLogins(), sessions);
         String signature = "45b8c2d2fa0f192ff7ab3f78d67241cd2b34d1406ef3e92124f1b48b21dde87e";
         RequestHead head = RequestHead.of(
                 "POST",
@@ -155,15 +163,18 @@ class SessionSignatureTest {
                                         + " SignedHeaders=content-type;host;x-amz-date, Signature=" + signature),
                 Instant.parse("2026-01-02T03:10:00Z"));
         byte[] body = "Action=GetCallerIdentity&Version=2011-06-15".getBytes(StandardCharsets.UTF_8);
-        assertThat(known.verifySecurityTokenRequest(head, body, CLIENT).id()).isEqualTo(id);
+        assertThat(known.verifySecurityTokenRequest(head, List.of("/"), body, CLIENT)
+                        .id())
+                .isEqualTo(id);
         refuse(
                 S3ErrorCode.SIGNATURE_DOES_NOT_MATCH,
-                () -> known.verifySecurityTokenRequest(head, new byte[] {'A'}, CLIENT));
-        refuse(S3ErrorCode.AUTHORIZATION_HEADER_MALFORMED, () -> known.verify(head));
+                () -> known.verifySecurityTokenRequest(head, List.of("/"), new byte[] {'A'}, CLIENT));
+        refuse(S3ErrorCode.AUTHORIZATION_HEADER_MALFORMED, () -> known.verify(head, TestKeys.newClient()));
         AccessKey key = session.session().key();
         refuse(
                 S3ErrorCode.AUTHORIZATION_HEADER_MALFORMED,
-                () -> known.verifySecurityTokenRequest(inHeader(key, session.token()), new byte[0], CLIENT));
+                () -> known.verifySecurityTokenRequest(
+                        inHeader(key, session.token()), List.of("/"), new byte[0], CLIENT));
     }
 
     private static void refuse(S3ErrorCode code, Runnable request) {

@@ -21,7 +21,7 @@ class SignatureV4Properties {
     private static final Instant TIME = Instant.parse("2013-05-24T00:00:00Z");
     private static final SignatureV4.Scope SCOPE = new SignatureV4.Scope("20130524", "us-east-1", "s3");
 
-    private final SignatureV4Verifier verifier = TestKeys.verifier(TestKeys.withSecret("secret"), "/s3");
+    private final SignatureV4Verifier verifier = TestKeys.verifier(TestKeys.withSecret("secret"));
 
     @Property(seed = "1")
     void anyAuthorizationIsParsedOrRefused(@ForAll @NotBlank @StringLength(max = 200) String authorization) {
@@ -37,7 +37,8 @@ class SignatureV4Properties {
                             "x-amz-content-sha256", "UNSIGNED-PAYLOAD",
                             "Authorization", prefix + authorization),
                     TIME);
-            assertThat(catchThrowable(() -> verifier.verify(head))).isInstanceOf(S3Exception.class);
+            assertThat(catchThrowable(() -> verifier.verify(head, TestKeys.newClient())))
+                    .isInstanceOf(S3Exception.class);
         }
     }
 
@@ -51,7 +52,8 @@ class SignatureV4Properties {
                 query.replaceAll(name + "=[^&]*", name + "=" + PercentCoding.encode(value)),
                 Headers.of("Host", "h"),
                 TIME);
-        assertThat(catchThrowable(() -> verifier.verify(head))).isInstanceOf(S3Exception.class);
+        assertThat(catchThrowable(() -> verifier.verify(head, TestKeys.newClient())))
+                .isInstanceOf(S3Exception.class);
     }
 
     @net.jqwik.api.Provide
@@ -72,12 +74,13 @@ class SignatureV4Properties {
         String query = "prefix=" + PercentCoding.encode(wellFormed(value));
         RequestHead signed = sign(path, query);
 
-        assertThat(verifier.verify(signed).principal().name()).isEqualTo("ann");
+        assertThat(verifier.verify(signed, TestKeys.newClient()).principal().name())
+                .isEqualTo("ann");
         for (RequestHead changed : List.of(
                 new RequestHead("PUT", signed.rawPath(), signed.query(), signed.headers(), TIME),
                 RequestHead.of("GET", path + "a", query, signed.headers(), TIME),
                 RequestHead.of("GET", path, query + "a", signed.headers(), TIME))) {
-            assertThat(catchThrowable(() -> verifier.verify(changed)))
+            assertThat(catchThrowable(() -> verifier.verify(changed, TestKeys.newClient())))
                     .isInstanceOfSatisfying(
                             S3Exception.class,
                             e -> assertThat(e.code()).isEqualTo(S3ErrorCode.SIGNATURE_DOES_NOT_MATCH));

@@ -40,7 +40,7 @@ class SignatureV4VectorsTest {
         byte[] key = SignatureV4.signingKey("wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", scope);
         List<String> signedHeaders = List.of(request.notes().get("signed").split(";"));
 
-        assertThat(SignatureV4Verifier.signedPaths(request.path(), List.of()))
+        assertThat(SignedPaths.spellings(request.path()))
                 .map(path -> SignatureV4.canonicalRequest(
                         request.method(),
                         path,
@@ -60,13 +60,14 @@ class SignatureV4VectorsTest {
         RequestHead head = RequestHead.of(
                 request.method(), request.path(), request.query(), request.headers(), BOTOCORE_TIME.plusSeconds(60));
 
-        assertThat(verifier.verify(head).principal().name()).isEqualTo("ann");
+        assertThat(verifier.verify(head, TestKeys.newClient()).principal().name())
+                .isEqualTo("ann");
         String key = URLDecoder.decode(request.name().split(" ")[0], StandardCharsets.UTF_8);
         assertThat(S3Target.parse(request.path(), "", head.host(), List.of())).isEqualTo(new S3Target("bucket", key));
 
         RequestHead other = RequestHead.of(
                 request.method(), request.path() + "x", request.query(), request.headers(), BOTOCORE_TIME);
-        assertThatThrownBy(() -> verifier.verify(other))
+        assertThatThrownBy(() -> verifier.verify(other, TestKeys.newClient()))
                 .extracting(e -> ((S3Exception) e).code())
                 .isEqualTo(S3ErrorCode.SIGNATURE_DOES_NOT_MATCH);
     }

@@ -3,6 +3,7 @@ package io.moorage.api.s3.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.moorage.api.http.ClientConnection;
 import io.moorage.api.s3.auth.SignatureV4Verifier.Authentication;
 import io.moorage.api.s3.body.Payload;
 import io.moorage.api.s3.http.Headers;
@@ -29,9 +30,9 @@ class SignatureV4VerifierTest {
 
     private final SignatureV4Verifier verifier = verifier(TestKeys.key(ID, SECRET, false));
 
-    private static SignatureV4Verifier verifier(AccessKey key, String... mounts) {
+    private static SignatureV4Verifier verifier(AccessKey key) {
         return TestKeys.verifier(
-                id -> Optional.of(key).filter(known -> known.id().equals(id)), mounts);
+                id -> Optional.of(key).filter(known -> known.id().equals(id)));
     }
 
     private static String authorization(String signedHeaders, String signature) {
@@ -64,12 +65,13 @@ class SignatureV4VerifierTest {
     private static final String GET_HEADERS = "host;range;x-amz-content-sha256;x-amz-date";
 
     private S3Exception refused(RequestHead head) {
-        return catchThrowableOfType(S3Exception.class, () -> verifier.verify(head));
+        return catchThrowableOfType(S3Exception.class, () -> verifier.verify(head, TestKeys.newClient()));
     }
 
     @Test
     void exampleGetObject() {
-        Authentication authentication = verifier.verify(get(TIME, authorization(GET_HEADERS, GET_SIGNATURE)));
+        Authentication authentication =
+                verifier.verify(get(TIME, authorization(GET_HEADERS, GET_SIGNATURE)), TestKeys.newClient());
 
         assertThat(authentication.principal().credential()).isEqualTo("access key " + ID);
         assertThat(authentication.payload().kind()).isEqualTo(Payload.Kind.SIGNED);
@@ -99,7 +101,8 @@ class SignatureV4VerifierTest {
                 "x-amz-content-sha256",
                 "44ce7dd67c959e0d3524ffac1771dfbba87d2b6b4b4e99e42034a8b803f8b072");
 
-        assertThat(verifier.verify(head).principal().name()).isEqualTo("ann");
+        assertThat(verifier.verify(head, TestKeys.newClient()).principal().name())
+                .isEqualTo("ann");
     }
 
     @Test
@@ -122,15 +125,16 @@ class SignatureV4VerifierTest {
                     "20130524T000000Z",
                     "x-amz-content-sha256",
                     EMPTY);
-            assertThat(verifier.verify(head).principal().name()).isEqualTo("ann");
+            assertThat(verifier.verify(head, TestKeys.newClient()).principal().name())
+                    .isEqualTo("ann");
         }
     }
 
     @Test
     void examplePresignedUrlUntilItExpires() {
         String[] host = {"Host", "examplebucket.s3.amazonaws.com"};
-        Authentication authentication =
-                verifier.verify(head("GET", "/test.txt", PRESIGNED, TIME.plusSeconds(86_400), host));
+        Authentication authentication = verifier.verify(
+                head("GET", "/test.txt", PRESIGNED, TIME.plusSeconds(86_400), host), TestKeys.newClient());
 
         assertThat(authentication.payload().kind()).isEqualTo(Payload.Kind.UNSIGNED);
 
@@ -170,8 +174,8 @@ class SignatureV4VerifierTest {
     @Test
     void theClockMayBeOffByFifteenMinutes() {
         String authorization = authorization(GET_HEADERS, GET_SIGNATURE);
-        verifier.verify(get(TIME.plusSeconds(900), authorization));
-        verifier.verify(get(TIME.minusSeconds(900), authorization));
+        verifier.verify(get(TIME.plusSeconds(900), authorization), TestKeys.newClient());
+        verifier.verify(get(TIME.minusSeconds(900), authorization), TestKeys.newClient());
         for (int off : new int[] {901, -901}) {
             S3Exception refused = refused(get(TIME.plusSeconds(off), authorization));
             assertThat(refused.code()).isEqualTo(S3ErrorCode.REQUEST_TIME_TOO_SKEWED);
@@ -195,26 +199,23 @@ class SignatureV4VerifierTest {
         RequestHead head = get(TIME, authorization(GET_HEADERS, GET_SIGNATURE));
         for (AccessKey key : List.of(TestKeys.key("OTHER", SECRET, false), TestKeys.key(ID, SECRET, true))) {
             S3Exception refused =
-                    catchThrowableOfType(S3Exception.class, () -> verifier(key).verify(head));
+                    catchThrowableOfType(S3Exception.class, () -> verifier(key).verify(head, TestKeys.newClient()));
             assertThat(refused.code()).isEqualTo(S3ErrorCode.INVALID_ACCESS_KEY_ID);
         }
         assertThat(TestKeys.key(ID, SECRET, false).toString()).doesNotContain(SECRET);
     }
 
     @Test
-    void aMountPathMayBeSignedOrNot() {
-        AccessKey key = TestKeys.key(ID, SECRET, false);
-        String[] host = {"Host", "examplebucket.s3.amazonaws.com"};
-        RequestHead below = head("GET", "/s3/test.txt", PRESIGNED, TIME, host);
-
-        // Signed as /test.txt; a proxy added the mount path.
-        assertThat(verifier(key, "/aws-s3", "/s3").verify(below).principal().name())
-                .isEqualTo("ann");
-        assertThat(refused(below).code()).isEqualTo(S3ErrorCode.SIGNATURE_DOES_NOT_MATCH);
-        assertThat(SignatureV4Verifier.signedPaths("/a%2fb", List.of("/s3")))
-                .containsExactly("/a/b", "/a%2fb", "/s3/a/b", "/s3/a%2fb");
-        assertThat(SignatureV4Verifier.signedPaths("/s3", List.of("/s3"))).containsExactly("/s3", "/");
-        assertThat(SignatureV4Verifier.signedPaths("/s3x", List.of("/s3"))).containsExactly("/s3x", "/s3/s3x");
+    void guessesAreCountedForTheKeyWhateverElseTheRequestHolds() {
+        ClientConnection client = TestKeys.newClient();
+        for (int i = 0; i < 14; i++) {
+            RequestHead guess = i % 2 == 0
+                    ? get(TIME, authorization(GET_HEADERS, GET_SIGNATURE).replace("us-east-1", "Credential=" + i))
+                    : head("GET", "/other", PRESIGNED, TIME, "Host", "h", "Authorization", "");
+            assertThat(catchThrowableOfType(S3Exception.class, () -> verifier.verify(guess, client))
+                            .code())
+                    .isEqualTo(i < 10 ? S3ErrorCode.SIGNATURE_DOES_NOT_MATCH : S3ErrorCode.SLOW_DOWN);
+        }
     }
 
     @Test
@@ -290,11 +291,20 @@ class SignatureV4VerifierTest {
 
     @Test
     void withoutSignatureTheCallerIsAnonymous() {
-        Authentication plain = verifier.verify(head("GET", "/a", null, TIME, "Host", "h"));
+        Authentication plain = verifier.verify(head("GET", "/a", null, TIME, "Host", "h"), TestKeys.newClient());
         assertThat(plain.principal().isAnonymous()).isTrue();
 
-        Authentication chunked = verifier.verify(head(
-                "PUT", "/a", null, TIME, "Host", "h", "x-amz-content-sha256", "STREAMING-UNSIGNED-PAYLOAD-TRAILER"));
+        Authentication chunked = verifier.verify(
+                head(
+                        "PUT",
+                        "/a",
+                        null,
+                        TIME,
+                        "Host",
+                        "h",
+                        "x-amz-content-sha256",
+                        "STREAMING-UNSIGNED-PAYLOAD-TRAILER"),
+                TestKeys.newClient());
         assertThat(chunked.payload().kind()).isEqualTo(Payload.Kind.CHUNKED_UNSIGNED_TRAILER);
 
         assertThat(refused(head(

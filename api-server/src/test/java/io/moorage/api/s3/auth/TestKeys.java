@@ -1,5 +1,6 @@
 package io.moorage.api.s3.auth;
 
+import io.moorage.api.http.ClientConnection;
 import io.moorage.api.security.FailedLogins;
 import io.moorage.api.security.token.SessionTokens;
 import io.moorage.api.security.token.UsersInMemory;
@@ -9,11 +10,19 @@ import io.moorage.api.users.Users.User;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Function;
 
 /** Access keys of a user "ann". */
 public final class TestKeys {
+    public static final SignedPaths NO_MOUNTS = new SignedPaths(List.of(), 8000, 9000, name -> false);
+
     private TestKeys() {}
+
+    /** Returns a client without earlier failures. */
+    static ClientConnection newClient() {
+        return new ClientConnection(UUID.randomUUID().toString(), true);
+    }
 
     static AccessKey key(String id, String secret, boolean suspended) {
         return new AccessKey(
@@ -26,8 +35,7 @@ public final class TestKeys {
     }
 
     /** Returns a verifier that knows no temporary credentials. */
-    public static SignatureV4Verifier verifier(Function<String, Optional<AccessKey>> keys, String... mounts) {
-        return new SignatureV4Verifier(
-                keys, List.of(mounts), new FailedLogins(), new SessionTokens(null, new UsersInMemory()));
+    public static SignatureV4Verifier verifier(Function<String, Optional<AccessKey>> keys) {
+        return new SignatureV4Verifier(keys, new FailedLogins(), new SessionTokens(null, new UsersInMemory()));
     }
 }

@@ -4,6 +4,7 @@ import static io.moorage.it.fuzz.FuzzedRequest.CLIENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.api.s3.http.RequestHead;
+import io.moorage.api.s3.http.S3Address;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.security.FailedLogins;
 import io.moorage.api.security.Principal;
@@ -99,21 +100,25 @@ public final class SignaturesTarget implements FuzzTarget {
     private boolean authenticates(byte[] input, String secret) {
         // A new verifier each time: one that has seen many wrong signatures refuses all.
         SignatureV4Verifier version4 = new SignatureV4Verifier(
-                id -> Optional.of(new AccessKey(id, secret, FuzzedRequest.USER)), MOUNTS, new FailedLogins(), sessions);
-        S3Signatures signatures = new S3Signatures(version4, MOUNTS, true);
+                id -> Optional.of(new AccessKey(id, secret, FuzzedRequest.USER)), new FailedLogins(), sessions);
+        S3Signatures signatures = new S3Signatures(version4, new SignedPaths(MOUNTS, 8000, 9000, name -> false), true);
         try {
             FuzzedRequest request = new FuzzedRequest(input);
             RequestHead head = request.head();
             Principal principal = switch (head.method() + " " + head.rawPath()) {
                 case "POST /sts" ->
                     Principal.ofKey(
-                            version4.verifySecurityTokenRequest(head, request.body(), CLIENT)
+                            version4.verifySecurityTokenRequest(head, List.of("/sts"), request.body(), CLIENT)
                                     .user(),
                             "AK");
                 case "POST /form" -> signatures.verifyForm(fields(head), CLIENT);
                 default ->
                     signatures
-                            .verify(head, head.host().startsWith("b.") ? "b" : "", CLIENT)
+                            .verify(
+                                    head,
+                                    S3Address.parse(
+                                            head.rawPath(), "", head.host().startsWith("b.") ? "b" : ""),
+                                    CLIENT)
                             .principal();
             };
             return !principal.isAnonymous();

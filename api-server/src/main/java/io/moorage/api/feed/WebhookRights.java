@@ -1,0 +1,88 @@
+package io.moorage.api.feed;
+
+import io.moorage.api.s3.auth.PolicyRequest;
+import io.moorage.api.security.Authorizer;
+import io.moorage.api.security.Authorizer.Permission;
+import io.moorage.api.security.Authorizer.Policies;
+import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.api.security.Principal;
+import io.moorage.api.users.Users;
+import io.moorage.api.users.Users.User;
+import io.moorage.api.volumes.SystemRecords;
+import io.moorage.api.volumes.VolumeAccess;
+import io.moorage.protocol.v1.Consistency;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Decides whether a webhook may deliver. A delivery acts as the webhook's owners, with their present rights. Its transport is secure if the
+ * receiver's URL is https. Thread-safe.
+ */
+@NullMarked
+public final class WebhookRights {
+    private static final Duration STATUS_DEADLINE = Duration.ofSeconds(2);
+
+    private final VolumeAccess volumes;
+    private final Users users;
+    private final Policies policies;
+
+    public WebhookRights(VolumeAccess volumes, Users users, Policies policies) {
+        this.volumes = volumes;
+        this.users = users;
+        this.policies = policies;
+    }
+
+    Authorizer ofOwners(Webhook webhook, String receiverUrl) {
+        List<User> owners = webhook.owners().stream()
+                .flatMap(owner -> users.byName(owner).stream())
+                .filter(owner -> !owner.suspended())
+                .toList();
+        Principal principal = new Principal(String.join(",", webhook.owners()), "webhook", owners);
+        return new Authorizer(
+                principal,
+                () -> PolicyRequest.conditionsWithoutRequest(
+                        principal, Instant.now(), Optional.of(receiverUrl.startsWith("https:"))),
+                policies);
+    }
+
+    /** Says why the owners may not read the changes that the webhook delivers; empty if they may. */
+    static Optional<String> refusal(Authorizer owners, Webhook webhook, String volume) {
+        return webhook.prefixes().stream()
+                .flatMap(prefix -> Stream.of(Permission.READ, Permission.LIST)
+                        .map(needed -> owners.decide(needed, Scope.below(volume, prefix))))
+                .filter(decision -> !decision.allowed())
+                .findFirst()
+                .map(
+                        denial -> "none of its owners " + webhook.owners() + " may read the changes (" + denial.rule()
+                                + "): give an owner the grant and exempt that user from each Deny, or create the webhook anew as a user who may");
+    }
+
+    /** Returns one sentence for each webhook that may not deliver, for the status of the cluster. */
+    public List<String> paused() {
+        Map<String, NotificationTarget> targets = read(NotificationTarget.RECORDS, NotificationTarget.class);
+        List<String> paused = new ArrayList<>();
+        read(Webhook.RECORDS, Webhook.class).forEach((name, webhook) -> {
+            String[] path = name.split("/", 3);
+            Optional<NotificationTarget> receiver =
+                    webhook.receiver(target -> Optional.ofNullable(targets.get(target)));
+            if (receiver.isPresent() && Webhook.volumeOf(name, volumes).isPresent()) {
+                refusal(ofOwners(webhook, receiver.get().url()), webhook, path[0])
+                        .ifPresent(why -> paused.add(
+                                "volume " + path[0] + ": webhook " + path[2] + " delivers nothing, because " + why));
+            }
+        });
+        return paused;
+    }
+
+    private <T> Map<String, T> read(String prefix, Class<T> type) {
+        return new SystemRecords<>(volumes, prefix, type)
+                .readingWith(Consistency.CONSISTENCY_EVENTUAL, STATUS_DEADLINE)
+                .all("");
+    }
+}

@@ -1,0 +1,148 @@
+package io.moorage.api.volumes;
+
+import io.moorage.api.security.Authorizer;
+import io.moorage.api.security.Authorizer.Permission;
+import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
+import io.moorage.client.kv.Kv;
+import io.moorage.client.kv.Kv.ChangeQuery;
+import io.moorage.client.kv.Kv.ChangeSet;
+import io.moorage.protocol.v1.Change;
+import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The change feed of a volume, as one reader may see it. Pages, watches, cursors, mounts, webhooks and notifications all read through this
+ * class. Not thread-safe.
+ *
+ * <p>The feed also records earlier states, which a policy can deny to a reader of the present one. A reader who may not read versions gets
+ * a value only while the key still holds it. A reader who may not list versions gets the name of a deleted key only if the change happened
+ * while that reader was following the feed. A mirror must not miss a deletion unnoticed, so a hidden change is reported as a gap.
+ */
+@NullMarked
+public final class AuthorizedFeed {
+    private static final long NOT_KNOWN = -1;
+    private static final CallOptions STRONG = CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_STRONG);
+
+    private final Authorizer authorizer;
+    private final Authorizer ofEarlierStates;
+    private final VolumeAccess volumes;
+    private final String volume;
+    private final Supplier<Kv> kv;
+
+    /** The reader has followed the feed since this version. */
+    private long followedSince = NOT_KNOWN;
+
+    /** Calls {@code kv} only after it has checked the reader's rights. */
+    AuthorizedFeed(Authorizer authorizer, VolumeAccess volumes, String volume, Supplier<Kv> kv) {
+        this.authorizer = authorizer;
+        this.ofEarlierStates = authorizer.forEarlierStates();
+        this.volumes = volumes;
+        this.volume = volume;
+        this.kv = kv;
+    }
+
+    /** Opens the feed for a webhook, which has followed it from its start. Its creator needed the right to choose that start. */
+    public static AuthorizedFeed ofWebhook(Authorizer owners, VolumeAccess volumes, VolumeRef volume) {
+        AuthorizedFeed feed = new AuthorizedFeed(
+                owners, volumes, volume.name(), () -> volumes.keyspaces().apply(volume));
+        feed.followedSince = 0;
+        return feed;
+    }
+
+    /**
+     * Returns the next changes.
+     *
+     * @throws io.moorage.api.errors.Problem 403
+     * @throws MoorageException COMPACTED if changes after the position are discarded or hidden
+     */
+    public ChangeSet changes(ChangeQuery query, Duration wait) {
+        return changes(query, List.of(query.prefix()), wait);
+    }
+
+    /** Like {@link #changes(ChangeQuery, Duration)}, for a reader who wants only the keys with one of several prefixes. */
+    public ChangeSet changes(ChangeQuery query, List<String> prefixes, Duration wait) {
+        check(query, prefixes);
+        if (followedSince == NOT_KNOWN && !listsVersions(prefixes)) {
+            followedSince = kv.get().await(0, CallOptions.DEFAULT).getAppliedVersion();
+        }
+        ChangeSet set = kv.get().changes(query, wait);
+        if (set.changes().isEmpty()) {
+            return set;
+        }
+        // The policy may have changed during the wait.
+        check(query, prefixes);
+        boolean listsVersions = listsVersions(prefixes);
+        boolean readsVersions = ofEarlierStates.allows(Permission.READ, Scope.below(volume, query.prefix()));
+        Map<String, Long> versions = new HashMap<>();
+        List<Change> shown = new ArrayList<>();
+        for (Change change : set.changes()) {
+            String key = change.getKey();
+            if (prefixes.stream().noneMatch(key::startsWith)) {
+                continue;
+            }
+            boolean isOld = followedSince == NOT_KNOWN || change.getVersion() <= followedSince;
+            if (isOld && !listsVersions && versions.computeIfAbsent(key, this::presentVersion) == 0) {
+                checkBeginsAtOldest(query, change);
+                continue;
+            }
+            Change.Builder visible = change.toBuilder();
+            if (change.getHasValue()
+                    && !readsVersions
+                    && !ofEarlierStates.allows(Permission.READ, Scope.key(volume, key))
+                    && versions.computeIfAbsent(key, this::presentVersion) != change.getVersion()) {
+                visible.clearValue().clearHasValue();
+            }
+            if (!change.getOtherKey().isEmpty()
+                    && !(isOld ? ofEarlierStates : authorizer).mayName(volume, change.getOtherKey())) {
+                visible.clearOtherKey();
+            }
+            shown.add(visible.build());
+        }
+        return new ChangeSet(shown, set.next(), set.more(), set.feed());
+    }
+
+    private void check(ChangeQuery query, List<String> prefixes) {
+        for (String prefix : prefixes) {
+            authorizer.check(Permission.LIST, Scope.below(volume, prefix));
+            if (!query.keysOnly()) {
+                authorizer.check(Permission.READ, Scope.below(volume, prefix));
+            }
+        }
+    }
+
+    private boolean listsVersions(List<String> prefixes) {
+        return prefixes.stream()
+                .allMatch(prefix -> ofEarlierStates.allows(Permission.LIST, Scope.below(volume, prefix)));
+    }
+
+    /** Returns 0 if the key does not exist. */
+    private long presentVersion(String key) {
+        return volumes.store(volume).stat(key, STRONG).map(Entry::getVersion).orElse(0L);
+    }
+
+    /** A reader who begins at the oldest change holds no key yet, and so loses nothing with the changes of a deleted one. */
+    private void checkBeginsAtOldest(ChangeQuery query, Change hidden) {
+        if (query.after().filter(position -> position.version() > 0).isPresent()) {
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_COMPACTED,
+                    "keys were deleted after this position, and user '"
+                            + authorizer.principal().name() + "' is denied s3:ListBucketVersions for " + volume
+                            + ": watch from now, then read the entries",
+                    Math.max(followedSince, hidden.getVersion()),
+                    false,
+                    Duration.ZERO,
+                    null);
+        }
+    }
+}
