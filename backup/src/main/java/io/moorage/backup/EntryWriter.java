@@ -32,12 +32,15 @@ final class EntryWriter {
     static final CallOptions OPTIONS = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(60));
 
     /** @param precondition about the entry that the volume has */
-    record Write(String key, TreeNode node, Precondition precondition) {
+    record Write(String key, TreeNode node, Precondition precondition, long linkTag) {
+        Write(String key, TreeNode node, Precondition precondition) {
+            this(key, node, precondition, node.linkTag());
+        }
 
         Write {
             precondition = precondition.toBuilder()
                     .setReproduces(true)
-                    .setLinkTag(node.linkTag())
+                    .setLinkTag(linkTag)
                     .build();
         }
     }

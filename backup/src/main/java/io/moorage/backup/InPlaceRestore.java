@@ -26,11 +26,13 @@ import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Writes the entries of a backup that differ into a volume that is in use.
+ * Writes the entries of a backup that differ, or that {@link ReadCheck} finds unreadable, into a volume that is in use.
  *
  * <p>The backup is compared with the <i>base</i>, a snapshot of the volume. Each write and deletion has the precondition that the key
  * is still as in the base. So the snapshot has everything that the restore replaces, and a client's later write is never lost. An
@@ -57,6 +59,10 @@ public final class InPlaceRestore implements VolumeCopy {
     private final RestoreReport report = new RestoreReport();
     private final Workers workers = new Workers();
     private final EntryWriter writer;
+    private final ReadCheck readCheck;
+
+    /** Written hard links. Each has got the bytes of the other names of its file, which may be lost. */
+    private final Queue<Write> unconfirmed = new ConcurrentLinkedQueue<>();
 
     /** Sizes of the saved entries that need no write. */
     private final AtomicLong unwrittenBytes = new AtomicLong();
@@ -72,6 +78,12 @@ public final class InPlaceRestore implements VolumeCopy {
     private record Pass(TreeReader saved, VolumeListing base, VolumeListing present) {}
 
     public InPlaceRestore(Repository repository, StoredBackup backup, VolumeStore store, Options options) {
+        this(repository, backup, store, options, ReadCheck.BUDGET_BYTES);
+    }
+
+    InPlaceRestore(
+            Repository repository, StoredBackup backup, VolumeStore store, Options options, long readBudgetBytes) {
+        this.readCheck = new ReadCheck(store, options.prefix, readBudgetBytes);
         this.repository = repository;
         this.backup = backup;
         this.store = store;
@@ -154,6 +166,7 @@ public final class InPlaceRestore implements VolumeCopy {
         }
         writeCompared(pace);
         Workers.awaitAll(writing);
+        confirmLinks(pace);
         return pass.saved.peek().isPresent();
     }
 
@@ -171,7 +184,8 @@ public final class InPlaceRestore implements VolumeCopy {
                     ? former
                     : pass.present.take(next.key()).filter(entry -> former.isPresent() || !entry.getImplied());
             limit.count(next.node().size());
-            comparisons.add(workers.submit(next.node().size(), () -> compare(next, former, now, pace)));
+            boolean isListed = former.isPresent() && readCheck.isListed(next.key());
+            comparisons.add(workers.submit(next.node().size(), () -> compare(next, former, now, isListed, pace)));
         }
         return comparisons;
     }
@@ -186,15 +200,18 @@ public final class InPlaceRestore implements VolumeCopy {
         List<CompletableFuture<Void>> next = writer.start(writes, workers, pace);
         Workers.awaitAll(writing);
         writing = next;
+        confirmLinks(pace);
     }
 
     /** Returns the write that a key needs, or records why it needs none. */
-    private Optional<Write> compare(KeyedNode saved, Optional<Entry> former, Optional<Entry> now, Pace pace)
+    private Optional<Write> compare(
+            KeyedNode saved, Optional<Entry> former, Optional<Entry> now, boolean isListed, Pace pace)
             throws IOException {
+        boolean isLost = isListed && !readCheck.isReadable(saved.key(), asOfBase, pace);
         Outcome change = former.isEmpty() ? Outcome.ADDED : Outcome.OVERWRITTEN;
         if (former.filter(entry -> entry.getLeaseId() != 0).isPresent()) {
             report.add(Outcome.SKIPPED, saved.key());
-        } else if (former.isPresent() && isEqual(saved.node(), former.get(), asOfBase, pace)) {
+        } else if (!isLost && former.isPresent() && isEqual(saved.node(), former.get(), asOfBase, pace)) {
             report.add(Outcome.UNCHANGED, saved.key());
         } else if (isChanged(former, now)) {
             boolean isRestored = now.isPresent() && isEqual(saved.node(), now.get(), EntryWriter.OPTIONS, pace);
@@ -202,10 +219,41 @@ public final class InPlaceRestore implements VolumeCopy {
         } else if (options.isDryRun) {
             report.add(change, saved.key());
         } else {
-            return Optional.of(new Write(saved.key(), saved.node(), unchangedSince(former)));
+            long tag = saved.node().linkTag();
+            boolean wouldJoinLost = tag != 0
+                    && former.filter(entry -> FileModes.linkTag(entry.getPosix()) == tag)
+                            .isPresent()
+                    && (isLost || !readCheck.isReadable(saved.key(), asOfBase, pace));
+            return Optional.of(
+                    new Write(saved.key(), saved.node(), unchangedSince(former), wouldJoinLost ? spareTag(tag) : tag));
         }
         unwrittenBytes.addAndGet(saved.node().size());
         return Optional.empty();
+    }
+
+    /** Returns the link tag under which the names of a lost file become a new file. Under its own tag, they would get its lost bytes again. */
+    private static long spareTag(long tag) {
+        return tag == 0 ? 0 : tag ^ (1L << 61);
+    }
+
+    /** Writes those hard links once more that have joined a lost file. */
+    private void confirmLinks(Pace pace) throws IOException, InterruptedException {
+        List<Write> again = new ArrayList<>();
+        for (Write link = unconfirmed.poll(); link != null; link = unconfirmed.poll()) {
+            long tag = link.linkTag();
+            Optional<Entry> now = store.stat(link.key(), EntryWriter.OPTIONS)
+                    .filter(entry -> FileModes.linkTag(entry.getPosix()) == tag);
+            if (now.isPresent() && !readCheck.seemsReadable(now.get(), EntryWriter.OPTIONS, pace)) {
+                again.add(new Write(link.key(), link.node(), unchangedSince(now), spareTag(tag)));
+            } else {
+                report.add(changeOf(link), link.key());
+            }
+        }
+        Workers.awaitAll(writer.start(again, workers, pace));
+    }
+
+    private static Outcome changeOf(Write write) {
+        return write.precondition().getMustNotExist() ? Outcome.ADDED : Outcome.OVERWRITTEN;
     }
 
     /** A change of attributes, such as S3 tags, or of POSIX fields keeps the version, so preconditions miss it. */
@@ -245,15 +293,15 @@ public final class InPlaceRestore implements VolumeCopy {
                 || !saved.getMetadataList().equals(entry.getMetadataList())
                 || !hasSameAttributes(saved, entry)
                 || !hasSameFields(saved, entry)
-                || node.linkTag() != FileModes.linkTag(entry.getPosix())
+                || !List.of(node.linkTag(), spareTag(node.linkTag())).contains(FileModes.linkTag(entry.getPosix()))
                 || !saved.getDigestsList().equals(entry.getDigestsList())) {
             return false;
         }
-        return node.size() == 0
+        boolean isSame = node.size() == 0
                 || isSameVolume && node.hasVersionOf(entry)
                 || saved.getDigestsList().stream()
-                        .anyMatch(digest -> digest.getAlgorithm().equals("sha-256"))
-                || hasContent(node, entry.getKey(), state, pace);
+                        .anyMatch(digest -> digest.getAlgorithm().equals("sha-256"));
+        return isSame ? readCheck.seemsReadable(entry, state, pace) : hasContent(node, entry.getKey(), state, pace);
     }
 
     /** Hashes a file of the volume in the pieces that a backup cuts, and compares with the ids of the blobs. Downloads nothing. */
@@ -282,17 +330,21 @@ public final class InPlaceRestore implements VolumeCopy {
             }
             return true;
         } catch (MoorageException e) {
-            if (VolumeBackup.isAboutTheFile(e)) {
-                return false;
-            }
-            throw e;
+            FileAttempts.checkIsAboutFile(e, store, key, state);
+            // Finds the other damaged extents, which the write must not share.
+            readCheck.isReadable(key, state, pace);
+            return false;
         }
     }
 
     private final class WriteListener implements EntryWriter.Listener {
         @Override
         public void written(Write write) {
-            report.add(write.precondition().getMustNotExist() ? Outcome.ADDED : Outcome.OVERWRITTEN, write.key());
+            if (write.linkTag() != 0 && write.linkTag() == write.node().linkTag()) {
+                unconfirmed.add(write);
+            } else {
+                report.add(changeOf(write), write.key());
+            }
         }
 
         @Override

@@ -17,7 +17,6 @@ import io.moorage.protocol.Pace;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
-import io.moorage.protocol.v1.ErrorCode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -31,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -41,6 +39,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <pre>
  *   photos/             the entries, as files and directories
  *   photos.yaml         the Volume, and the other resources that a new cluster needs
+ *   photos.missing      the keys of files that could not be read, if there are any
  * </pre>
  *
  * <p>Noncurrent versions of files are not part of a backup. Neither are keys with a lease: restored without it, a lock would
@@ -74,9 +73,6 @@ public final class VolumeBackup implements VolumeCopy {
     private static final long RUN_BYTES = 256L << 20;
 
     private static final Duration LIMITER_WAIT = Duration.ofMillis(200);
-    private static final int ATTEMPTS = 4;
-    /** More unreadable files mean that the cluster has a problem, and not the files. */
-    private static final int MAX_UNREADABLE = 100;
 
     private final VolumeStore store;
     private final Repository repository;
@@ -84,7 +80,8 @@ public final class VolumeBackup implements VolumeCopy {
     private final RateLimiter limiter;
 
     private final AtomicLong copiedBytes = new AtomicLong();
-    private final List<String> unreadable = new ArrayList<>();
+    private final MissingFiles missing;
+    private final FileAttempts attempts;
     private final AtomicLong unchangedBytes = new AtomicLong();
     private final VolumeListing listing;
     private final TreeWriter trees;
@@ -108,9 +105,10 @@ public final class VolumeBackup implements VolumeCopy {
      *
      * @param bytes sum of the sizes of the entries so far
      * @param copiedBytes bytes that were read, because they are in files that have changed
-     * @param unreadable keys of files that could not be read and are missing in the backup
+     * @param unreadable keys of up to 100 files that could not be read and are missing in the backup
+     * @param unreadableCount number of all such files
      */
-    public record Progress(long entries, long bytes, long copiedBytes, List<String> unreadable) {}
+    public record Progress(long entries, long bytes, long copiedBytes, List<String> unreadable, long unreadableCount) {}
 
     /**
      * @param version of the volume to copy, which a pin protects
@@ -123,6 +121,8 @@ public final class VolumeBackup implements VolumeCopy {
         this.limiter = RateLimiter.create(bytesPerSecond);
         this.listing = new VolumeListing(store, "", asOf);
         this.trees = new TreeWriter(repository);
+        this.missing = new MissingFiles(repository);
+        this.attempts = new FileAttempts(store, asOf, System::nanoTime);
     }
 
     /** Does all steps without a pace, and {@link #finish}es. */
@@ -220,13 +220,15 @@ public final class VolumeBackup implements VolumeCopy {
                 volume.name() + RESOURCE_SUFFIX, described, List.of(repository.save(BlobType.DATA, yaml, yaml.length)));
         List<String> allTags = new ArrayList<>(List.of(VOLUME + "=" + volume.name(), sourceTag(volume)));
         allTags.addAll(tags);
-        if (!unreadable.isEmpty()) {
-            allTags.add(MISSING + "=" + unreadable.size());
+        List<TreeNode> nodes = new ArrayList<>(List.of(top, settings));
+        if (missing.count() > 0) {
+            allTags.addAll(missing.tags());
+            nodes.add(missing.finish(volume.name(), time));
         }
         return repository.saveBackup(new StoredBackup(
                 null,
                 time.toString(),
-                trees.finish(List.of(top, settings)),
+                trees.finish(nodes),
                 List.of("/" + volume.name()),
                 cluster,
                 "moorage",
@@ -243,18 +245,9 @@ public final class VolumeBackup implements VolumeCopy {
         return fileBytes < LONG_FILE_BYTES ? PIECE_BYTES : LONG_PIECE_BYTES;
     }
 
-    /** Whether a read may have failed because the data of this one file is lost. */
-    static boolean isAboutTheFile(MoorageException failure) {
-        return failure.code() == ErrorCode.ERROR_CODE_UNAVAILABLE
-                || failure.code() == ErrorCode.ERROR_CODE_EXTENT_MISSING
-                || failure.code() == ErrorCode.ERROR_CODE_CORRUPT;
-    }
-
     /** How far the backup is, and in the end what is in it. */
     public Progress progress() {
-        synchronized (unreadable) {
-            return new Progress(entries, bytes, copiedBytes.get(), List.copyOf(unreadable));
-        }
+        return new Progress(entries, bytes, copiedBytes.get(), missing.first(), missing.count());
     }
 
     /** Reads the previous backup. The files in its damaged directories are skipped, and so are copied again. */
@@ -297,15 +290,25 @@ public final class VolumeBackup implements VolumeCopy {
                 trees.addDirectory(key, entry);
             } else if (links.containsKey(key)) {
                 trees.addFile(
-                        key, links.get(key).thenApply(target -> TreeNode.link(TreePaths.name(key), entry, target)));
+                        key,
+                        links.get(key)
+                                .thenApply(target -> target == null
+                                        ? leaveOut(key)
+                                        : TreeNode.link(TreePaths.name(key), entry, target)));
             } else {
                 String name = key.substring(key.lastIndexOf('/') + 1);
                 trees.addFile(
                         key,
                         contents.get(key)
-                                .thenApply(content -> content == null ? null : TreeNode.file(name, entry, content)));
+                                .thenApply(content ->
+                                        content == null ? leaveOut(key) : TreeNode.file(name, entry, content)));
             }
         }
+    }
+
+    private TreeNode leaveOut(String key) {
+        missing.add(key);
+        return null;
     }
 
     /** Starts to store small files, and adds their future blobs to {@code contents}. Files that the batch lacks are copied singly. */
@@ -355,16 +358,10 @@ public final class VolumeBackup implements VolumeCopy {
         pace.take(length);
     }
 
-    private ByteString readLink(Entry link) throws IOException {
-        try (EntryReader reader = open(link.getKey())) {
-            return ByteString.readFrom(new RangeInputStream(reader, 0, link.getSize()));
-        }
-    }
-
-    private EntryReader open(String key) {
-        return store.open(key, asOf)
-                .orElseThrow(() -> new MoorageException(
-                        ErrorCode.ERROR_CODE_INTERNAL, "'" + key + "' is listed and does not exist"));
+    /** Returns null if the link cannot be read. */
+    private ByteString readLink(Entry link) throws IOException, InterruptedException {
+        return attempts.read(
+                link.getKey(), reader -> ByteString.readFrom(new RangeInputStream(reader, 0, link.getSize())));
     }
 
     /** Returns the node of a file in the previous backup, if that has the same version and the repository has all its blobs. */
@@ -398,17 +395,7 @@ public final class VolumeBackup implements VolumeCopy {
     }
 
     private List<String> copy(String key, long start, long length, Pace pace) throws IOException, InterruptedException {
-        for (int attempt = 1; ; attempt++) {
-            try (EntryReader reader = open(key)) {
-                return copy(reader, start, length, pace);
-            } catch (MoorageException e) {
-                if (attempt == ATTEMPTS) {
-                    markUnreadable(key, e);
-                    return null;
-                }
-                TimeUnit.SECONDS.sleep(attempt);
-            }
-        }
+        return attempts.read(key, reader -> copy(reader, start, length, pace));
     }
 
     private List<String> copy(EntryReader reader, long start, long length, Pace pace)
@@ -432,17 +419,5 @@ public final class VolumeBackup implements VolumeCopy {
             copiedBytes.addAndGet(piece);
         }
         return blobs;
-    }
-
-    /** @throws MoorageException if the whole volume or its old state cannot be read */
-    private void markUnreadable(String key, MoorageException why) {
-        synchronized (unreadable) {
-            if (!isAboutTheFile(why) || unreadable.size() == MAX_UNREADABLE) {
-                throw why;
-            }
-            if (!unreadable.contains(key)) {
-                unreadable.add(key);
-            }
-        }
     }
 }

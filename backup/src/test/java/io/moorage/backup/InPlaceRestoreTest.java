@@ -102,7 +102,8 @@ class InPlaceRestoreTest {
                 .isEqualTo(changes);
         assertThat(list()).as("after a dry run").isEqualTo(listed);
         assertThat(opened)
-                .containsExactlyInAnyOrder("docs/rewritten", "docs/edited", "docs/long-rewritten", "docs/long-edited");
+                .containsExactlyInAnyOrder(
+                        "docs/same", "docs/rewritten", "docs/edited", "docs/long-rewritten", "docs/long-edited");
 
         long base = snapshot();
         Entry equal = volume.stat("docs/rewritten", CALL).orElseThrow();

@@ -25,6 +25,9 @@ final class DirectoryTarget implements Target {
     private final Path directory;
     private final FileSync sync;
 
+    /** Whether the directory has had a repository since this target was opened. */
+    private volatile boolean hasSeenConfig;
+
     DirectoryTarget(Path directory) {
         this(directory, new FileSync());
     }
@@ -37,7 +40,9 @@ final class DirectoryTarget implements Target {
     @Override
     public Optional<byte[]> read(String name) throws IOException {
         try {
-            return Optional.of(Files.readAllBytes(directory.resolve(name)));
+            byte[] content = Files.readAllBytes(directory.resolve(name));
+            noteSeen(name);
+            return Optional.of(content);
         } catch (NoSuchFileException e) {
             return Optional.empty();
         }
@@ -58,13 +63,24 @@ final class DirectoryTarget implements Target {
 
     @Override
     public void write(String name, byte[] content, int length) throws IOException {
+        // Below the mount point of an unplugged disk, the directories would be created on the disk of the system.
+        if (hasSeenConfig && Files.notExists(directory.resolve(CONFIG))) {
+            throw new IOException("the repository in " + this + " has disappeared; mount its disk, or put it back");
+        }
         try {
             write(directory.resolve(name), content, length);
+            noteSeen(name);
         } catch (IOException e) {
             throw new IOException(
                     "cannot write " + name + " in " + this + ": " + StoreFailures.describe(e)
                             + "; check its free space and permissions",
                     e);
+        }
+    }
+
+    private void noteSeen(String name) {
+        if (name.equals(CONFIG)) {
+            hasSeenConfig = true;
         }
     }
 

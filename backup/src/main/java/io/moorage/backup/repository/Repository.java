@@ -61,6 +61,8 @@ public final class Repository implements Closeable {
         READ,
         /** Takes a shared lock, and creates the repository if there is none. */
         APPEND,
+        /** As {@link #APPEND}, for a repository that was used before: a missing one is not created. */
+        EXTEND,
         /** Takes the exclusive lock that deleting needs. */
         MAINTAIN
     }
@@ -107,12 +109,19 @@ public final class Repository implements Closeable {
     static Repository open(Target target, String password, Access access) throws IOException {
         Closeable opened = target;
         try {
+            if (access == Access.EXTEND
+                    && target.list("keys").isEmpty()
+                    && target.read(Target.CONFIG).isEmpty()) {
+                throw new RepositoryException(
+                        "the repository in " + target
+                                + " has earlier backups, but is missing now; mount its disk, or put it back."
+                                + " To begin a new one there, use --new-repository, or make a Backup with the annotation moorage.io/new-repository=true");
+            }
+            boolean appends = access == Access.APPEND || access == Access.EXTEND;
             Repository repository = new Repository(
-                    access == Access.APPEND
-                            ? RepositoryFiles.openOrCreate(target, password)
-                            : RepositoryFiles.open(target, password));
+                    appends ? RepositoryFiles.openOrCreate(target, password) : RepositoryFiles.open(target, password));
             opened = repository;
-            if (access == Access.APPEND || access == Access.MAINTAIN) {
+            if (appends || access == Access.MAINTAIN) {
                 repository.files.checkWritable();
             }
             repository.lock(access);

@@ -3,6 +3,7 @@ package io.moorage.cli.commands;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.backup.Maintenance;
+import io.moorage.backup.MissingFiles;
 import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.Repository.Access;
@@ -14,6 +15,8 @@ import io.moorage.cli.Table;
 import io.moorage.cli.Units;
 import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.crds.Moorage;
+import io.moorage.operator.backup.BackupReconciler;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -50,6 +53,11 @@ public final class BackupCommands extends CliCommand.Group {
         @Mixin
         private RepositoryOptions repository;
 
+        @Option(
+                names = "--new-repository",
+                description = "create the repository if it is missing, although earlier backups went to this URL")
+        private boolean newRepository;
+
         @Override
         protected ExitCode run() throws IOException {
             LocalClusterClient cluster = new LocalClusterClient(session.cluster());
@@ -57,6 +65,9 @@ public final class BackupCommands extends CliCommand.Group {
             String name = volume + "-" + NAME_SUFFIX.format(Instant.now());
             ObjectNode resource = RestorePlan.resource("Backup", name);
             resource.withObject("/spec/source/volumeRef").put("name", volume);
+            if (newRepository) {
+                resource.withObject("/metadata/annotations").put(BackupReconciler.NEW_REPOSITORY, "true");
+            }
             ObjectNode secret = repository.secret(session, "backup");
             resource.withObject("/spec").set("repository", repository.field("backup"));
             cluster.apply(secret);
@@ -70,12 +81,27 @@ public final class BackupCommands extends CliCommand.Group {
             }
             repository.keepPassword(session);
             if (LocalClusterClient.isTrue(backup, Moorage.DEGRADED)) {
+                nameMissing(backup.at("/status/backupId").asText());
                 throw Failure.of(
                         ExitCode.FAILED,
                         "Backup " + name + " was stored, but " + LocalClusterClient.message(backup, Moorage.DEGRADED));
             }
             session.printAnswer(backup.path("status"), LocalClusterClient.message(backup, Moorage.READY));
             return ExitCode.DONE;
+        }
+
+        /** The status has only the first keys, so this reads them from the repository. */
+        private void nameMissing(String id) {
+            try (Repository opened = repository.open(session, Access.INSPECT)) {
+                for (StoredBackup stored : opened.backups()) {
+                    if (stored.id().equals(id)) {
+                        MissingFiles.forEach(
+                                opened, stored, "", key -> session.warn("not in the backup: " + volume + ":" + key));
+                    }
+                }
+            } catch (IOException | Failure e) {
+                session.warn("cannot list the missing files: " + Reasons.of(e));
+            }
         }
     }
 

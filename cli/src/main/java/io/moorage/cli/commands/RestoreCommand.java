@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.moorage.backup.MissingFiles;
 import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
@@ -160,10 +161,7 @@ public final class RestoreCommand extends CliCommand {
             List<String> created = create(resources, cluster, problems);
             if (!dryRun) {
                 releaseMemory();
-                for (PlannedResource each : plan.volumes()) {
-                    session.info("filling volume " + each.name());
-                    await(each, cluster).ifPresent(problems::add);
-                }
+                fill(plan.volumes(), cluster, problems);
             }
             if (session.json() && problems.isEmpty()) {
                 session.printJson(Map.of("dryRun", dryRun, "resources", created));
@@ -173,6 +171,23 @@ public final class RestoreCommand extends CliCommand {
             throw Failure.ofLines(ExitCode.FAILED, problems, null);
         }
         return ExitCode.DONE;
+    }
+
+    /** Waits for the volumes, and says what was restored: last of all, so after the problems if there are any. */
+    private void fill(List<PlannedResource> volumes, LocalClusterClient cluster, List<String> problems)
+            throws IOException {
+        List<String> restored = new ArrayList<>();
+        for (PlannedResource each : volumes) {
+            session.info("filling volume " + each.name());
+            await(each, cluster)
+                    .ifPresentOrElse(
+                            problems::add, () -> restored.add("restored volume " + each.name() + each.detail()));
+        }
+        if (problems.isEmpty()) {
+            restored.forEach(session::info);
+        } else {
+            problems.addAll(restored);
+        }
     }
 
     /** Deriving the repository's key took 32 MiB. In a container, the server needs that memory while this command only waits. */
@@ -262,6 +277,11 @@ public final class RestoreCommand extends CliCommand {
         try (Repository repository = options.open(session, Repository.Access.INSPECT)) {
             for (Map.Entry<String, StoredBackup> each :
                     choose(repository, latest).entrySet()) {
+                MissingFiles.forEach(
+                        repository,
+                        each.getValue(),
+                        prefix,
+                        key -> session.warn("not in the backup: " + each.getKey() + ":" + key));
                 plan.add(repository, each.getValue(), as == null ? each.getKey() : as, prefix);
             }
         }
@@ -366,8 +386,17 @@ public final class RestoreCommand extends CliCommand {
      * were restored.
      */
     private Optional<String> await(PlannedResource volume, LocalClusterClient cluster) throws IOException {
-        JsonNode outcome = ProgressLine.awaitOutcome(session, cluster, volume.resource(), List.of(FAILED, DAMAGED));
+        JsonNode outcome = ProgressLine.awaitOutcome(
+                session, cluster, volume.resource(), List.of(FAILED, DAMAGED, Moorage.DATA_UNAVAILABLE));
         if (LocalClusterClient.isTrue(outcome, Moorage.READY)) {
+            return Optional.empty();
+        }
+        if (LocalClusterClient.condition(outcome, Moorage.READY)
+                .path("reason")
+                .asText()
+                .equals(Moorage.DATA_UNAVAILABLE)) {
+            // Only a volume that is filled reports this. The lost data may be that of another volume in its groups.
+            session.warn("volume " + volume.name() + ": " + LocalClusterClient.message(outcome, Moorage.READY));
             return Optional.empty();
         }
         String problem = "volume " + volume.name() + ": " + LocalClusterClient.message(outcome, Moorage.READY);
@@ -378,7 +407,7 @@ public final class RestoreCommand extends CliCommand {
             return Optional.of(problem + ". The cluster keeps trying; `moorage volume show` tells how far it is");
         }
         cluster.removeFromSpec(volume.resource(), "restoreFrom");
-        cluster.awaitOutcome(volume.resource(), List.of(), present -> {});
+        cluster.awaitOutcome(volume.resource(), List.of(Moorage.DATA_UNAVAILABLE), present -> {});
         return Optional.of(problem.replace(VolumeRestores.DAMAGE_REMEDY, ". An older backup (--at) may have them"));
     }
 

@@ -79,7 +79,7 @@ final class RestoreInPlace {
             print("skip", status.path("skipped"));
             print("fail", status.path("failed"));
         }
-        List<String> lines = new ArrayList<>(List.of(LocalClusterClient.message(outcome, Moorage.READY)));
+        List<String> lines = new ArrayList<>();
         if (!status.has("completionTime")) {
             lines.add(
                     "the restore was stopped; run this command again to restore the rest. That makes another snapshot, but only the first one undoes everything");
@@ -88,6 +88,8 @@ final class RestoreInPlace {
             lines.add("the former state is snapshot " + request.volume + "@"
                     + status.path("undoSnapshot").asText());
         }
+        // A result comes last, and the cause of a stop first.
+        lines.add(status.has("completionTime") ? lines.size() : 0, LocalClusterClient.message(outcome, Moorage.READY));
         if (!LocalClusterClient.isTrue(outcome, Moorage.READY)) {
             throw Failure.ofLines(ExitCode.FAILED, lines, null);
         }

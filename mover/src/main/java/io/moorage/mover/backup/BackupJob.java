@@ -39,7 +39,8 @@ public final class BackupJob extends RepositoryJob {
                     .setEntries(progress.entries())
                     .setLogicalBytes(progress.bytes())
                     .setCopiedBytes(progress.copiedBytes())
-                    .addAllUnreadable(progress.unreadable());
+                    .addAllUnreadable(progress.unreadable())
+                    .setMissingFiles(progress.unreadableCount());
         }
 
         JobStatus progress() {
@@ -61,6 +62,9 @@ public final class BackupJob extends RepositoryJob {
 
     /** Whether the next {@link #close} follows a failure, and not the end of the job. */
     private boolean hasFailed;
+
+    /** Whether an attempt has found or created the repository, so that the next one must not create another. */
+    private boolean hasOpened;
 
     public BackupJob(AssignedCluster cluster, Supplier<JobSpec> spec) {
         super(cluster, spec);
@@ -95,7 +99,9 @@ public final class BackupJob extends RepositoryJob {
     private void begin(JobSpec wanted) throws IOException {
         BackupWork work = wanted.getBackup();
         VolumeStore store = cluster.client().store(AssignedCluster.volume(work.getVolume()));
-        Repository repository = open(Repository.Access.APPEND);
+        Repository repository =
+                open(work.getExpectsRepository() || hasOpened ? Repository.Access.EXTEND : Repository.Access.APPEND);
+        hasOpened = true;
         pin = work.getSnapshotVersion() == 0
                 ? new BackupPinLease(
                         cluster.client(), store.volume(), wanted.getOwner().getUid())
@@ -131,7 +137,8 @@ public final class BackupJob extends RepositoryJob {
         BackupResult.Builder result = attempt.result();
         StoredBackup backup = attempt.copy.finish(
                 attempt.time, work.getCluster(), work.getResources(), BackupTags.of(attempt.spec, result.build()));
-        stored = result.setId(backup.id()).build();
+        // The last missing files are counted when the trees are written.
+        stored = attempt.result().setId(backup.id()).build();
     }
 
     @Override

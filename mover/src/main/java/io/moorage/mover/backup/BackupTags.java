@@ -49,7 +49,7 @@ final class BackupTags {
         return tags;
     }
 
-    /** Returns the result of an earlier attempt. A backup that lacks files does not count, because it does not name them. */
+    /** Returns the result of an earlier attempt. A backup that lacks files does not count, because they may be readable by now. */
     static Optional<BackupResult> findResult(List<StoredBackup> backups, JobOwner owner) {
         return tagged(backups, OWNER, owner.getUid()).stream()
                 .filter(backup -> backup.tag(VolumeBackup.MISSING).isEmpty())

@@ -2,6 +2,7 @@ package io.moorage.mover.backup;
 
 import io.moorage.admin.jobs.RetentionRules;
 import io.moorage.backup.Maintenance;
+import io.moorage.backup.MissingFiles;
 import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.repository.LockedException;
 import io.moorage.backup.repository.Repository;
@@ -124,7 +125,10 @@ public final class MaintenanceJob extends RepositoryJob {
         return new Attempt(maintenance, maintenance.daily(expired, previous, now, work.getVerifyDays()), false);
     }
 
-    /** Applies the retention to the backups of one volume. Backups that lack files never displace complete ones. */
+    /**
+     * Applies the retention to the backups of one volume, oldest first. Backups that lack files never displace complete ones. While one is
+     * kept, so are the earlier ones that may have the last copy of a file that it lacks.
+     */
     static List<StoredBackup> expired(List<StoredBackup> backups, KeptPeriods keep, ZoneId zone) {
         List<Instant> all = backups.stream().map(StoredBackup::at).toList();
         List<Instant> complete = backups.stream()
@@ -133,6 +137,14 @@ public final class MaintenanceJob extends RepositoryJob {
                 .toList();
         Set<Instant> kept = new HashSet<>(RetentionRules.kept(all, keep, zone));
         kept.addAll(RetentionRules.kept(complete, keep, zone));
+        boolean isLackKept = false;
+        for (int i = backups.size() - 1; i > 0; i--) {
+            StoredBackup newer = backups.get(i);
+            isLackKept = newer.tag(VolumeBackup.MISSING).isPresent() && (isLackKept || kept.contains(newer.at()));
+            if (isLackKept && !MissingFiles.areSame(newer, backups.get(i - 1))) {
+                kept.add(backups.get(i - 1).at());
+            }
+        }
         return backups.stream().filter(backup -> !kept.contains(backup.at())).toList();
     }
 

@@ -2,6 +2,7 @@ package io.moorage.mover.backup;
 
 import io.moorage.backup.DamageReport.DamagedBackupException;
 import io.moorage.backup.InPlaceRestore;
+import io.moorage.backup.MissingFiles;
 import io.moorage.backup.RestoreReport;
 import io.moorage.backup.RestoreReport.Outcome;
 import io.moorage.backup.VolumeBackup;
@@ -42,6 +43,8 @@ import org.jspecify.annotations.Nullable;
 public final class RestoreJob extends RepositoryJob {
     /** A damaged backup does not heal by itself. */
     private static final Duration DAMAGE_RETRY = Duration.ofMinutes(10);
+
+    private static final int MAX_LACKING_KEYS = 100;
 
     private volatile @Nullable Attempt running;
 
@@ -103,7 +106,9 @@ public final class RestoreJob extends RepositoryJob {
         VolumeRestore.Measurement measurement = restore.beginMeasuring(work.getPrefix());
         InPlaceOptions wanted = work.getInPlace();
         running = new Attempt(
-                backup,
+                outcomeOf(backup)
+                        .setLacking(lacking(repository, backup, work.getPrefix()))
+                        .build(),
                 measurement,
                 work.hasInPlace()
                         ? new InPlaceRestore(
@@ -114,6 +119,17 @@ public final class RestoreJob extends RepositoryJob {
                                         work.getPrefix(), wanted.getDelete(), wanted.getDryRun(), checks.baseVersion()))
                         : restore.begin(store, work.getPrefix()));
         return Next.MORE;
+    }
+
+    private static KeyTally.Builder lacking(Repository repository, StoredBackup backup, String prefix)
+            throws IOException {
+        KeyTally.Builder tally = KeyTally.newBuilder();
+        MissingFiles.forEach(repository, backup, prefix, key -> {
+            if (tally.setCount(tally.getCount() + 1).getCount() <= MAX_LACKING_KEYS) {
+                tally.addKeys(key);
+            }
+        });
+        return tally;
     }
 
     private static RestoreOutcome.Builder outcomeOf(StoredBackup backup) {
@@ -148,7 +164,7 @@ public final class RestoreJob extends RepositoryJob {
 
     /** Any thread may ask for its progress. */
     private static final class Attempt {
-        private final StoredBackup backup;
+        private final RestoreOutcome ofBackup;
         private final VolumeRestore.Measurement measurement;
         private final VolumeCopy copy;
 
@@ -157,8 +173,8 @@ public final class RestoreJob extends RepositoryJob {
 
         private volatile boolean isDone;
 
-        Attempt(StoredBackup backup, VolumeRestore.Measurement measurement, VolumeCopy copy) {
-            this.backup = backup;
+        Attempt(RestoreOutcome ofBackup, VolumeRestore.Measurement measurement, VolumeCopy copy) {
+            this.ofBackup = ofBackup;
             this.measurement = measurement;
             this.copy = copy;
         }
@@ -174,7 +190,7 @@ public final class RestoreJob extends RepositoryJob {
         }
 
         JobStatus progress() {
-            RestoreOutcome.Builder outcome = outcomeOf(backup);
+            RestoreOutcome.Builder outcome = ofBackup.toBuilder();
             if (copy instanceof VolumeRestore.Filling filling) {
                 outcome.setEntries(filling.progress().entries());
             } else if (copy instanceof InPlaceRestore inPlace) {

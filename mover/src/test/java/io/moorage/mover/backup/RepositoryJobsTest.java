@@ -400,6 +400,23 @@ class RepositoryJobsTest {
                 .containsExactly(backups.get(0), backups.get(2));
     }
 
+    @Test
+    void theLastBackupThatHasAFileStaysWhileAKeptOneLacksIt() {
+        List<StoredBackup> backups = List.of(
+                ofDay(1),
+                ofDay(2, "missing=1", "missing-keys=a"),
+                ofDay(3, "missing=1", "missing-keys=a"),
+                ofDay(4, "missing=1", "missing-keys=b"),
+                ofDay(5, "missing=1", "missing-keys=b"),
+                ofDay(6));
+        assertThat(MaintenanceJob.expired(
+                        backups, KeptPeriods.newBuilder().setLast(2).build(), ZoneOffset.UTC))
+                .containsExactly(backups.get(1), backups.get(3));
+        assertThat(MaintenanceJob.expired(
+                        backups, KeptPeriods.newBuilder().setLast(1).build(), ZoneOffset.UTC))
+                .isEqualTo(backups.subList(0, 5));
+    }
+
     private static StoredBackup ofDay(int day, String... tags) {
         return new StoredBackup("id", "2026-12-0" + day + "T03:00:00Z", "", List.of(), "", "", List.of(tags), "");
     }

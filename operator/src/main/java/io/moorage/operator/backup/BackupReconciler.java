@@ -15,6 +15,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.crds.Backup;
 import io.moorage.crds.Backup.BackupStatus;
 import io.moorage.crds.BackupStatusBuilder;
+import io.moorage.crds.CommonTypes.BackupRepository;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.operator.backup.BackupState.NotReadyException;
@@ -58,6 +59,9 @@ import java.util.Optional;
 public final class BackupReconciler implements Reconciler<Backup> {
     /** Reason of a Ready condition: the backup was given up. */
     static final String GIVEN_UP = "DeadlineExceeded";
+
+    /** Annotation: "true" lets a Backup create its repository, although earlier Backups were stored at that URL. */
+    public static final String NEW_REPOSITORY = "moorage.io/new-repository";
 
     /** Annotation: the status of a Backup that has ended, with its first {@link #SAVED_KEYS} unreadable keys. */
     private static final String RESULT = "moorage.io/result";
@@ -134,7 +138,7 @@ public final class BackupReconciler implements Reconciler<Backup> {
         Explanation why;
         Duration next;
         try {
-            JobStatus copy = movers.want(backup, job, backup.getSpec(), () -> request(backup));
+            JobStatus copy = movers.want(backup, job, backup.getSpec(), () -> request(backup, context));
             if (copy.getState() == JobState.JOB_STATE_DONE) {
                 return write(backup, complete(backup, status, copy.getBackup(), now), CLEAN_UP_DELAY);
             }
@@ -212,10 +216,14 @@ public final class BackupReconciler implements Reconciler<Backup> {
                         + ByteSize.format(result.getLogicalBytes()) + "); " + ByteSize.format(result.getCopiedBytes())
                         + " had changed and were read");
         List<String> unreadable = result.getUnreadableList();
+        long count = Math.max(unreadable.size(), result.getMissingFiles());
         Explanation missing = new Explanation(
                 "FilesMissing",
-                unreadable.size() + " files could not be read and are missing: "
-                        + unreadable.subList(0, Math.min(3, unreadable.size())) + "; see status.unreadable");
+                count + " files could not be read and are missing: "
+                        + unreadable.subList(0, Math.min(3, unreadable.size())) + "; see status.unreadable"
+                        + (count > unreadable.size()
+                                ? " for the first ones, and the file VOLUME.missing of the backup for all"
+                                : ""));
         Long generation = backup.getMetadata().getGeneration();
         StatusConditions conditions = new StatusConditions(status.conditions(), generation, now)
                 .set(Moorage.READY, true, ready)
@@ -245,7 +253,25 @@ public final class BackupReconciler implements Reconciler<Backup> {
         return next.isZero() ? control : control.rescheduleAfter(next);
     }
 
-    private Movers.JobRequest request(Backup backup) throws IOException {
+    /** Whether another Backup of the namespace was stored in the same repository. */
+    private static boolean expectsRepository(Backup backup, Context<Backup> context) {
+        return !Boolean.parseBoolean(CustomResources.annotations(backup).get(NEW_REPOSITORY))
+                && context.getPrimaryCache()
+                        .list(backup.getMetadata().getNamespace())
+                        .filter(other -> isStored(other) && other.unreadable().isEmpty())
+                        .anyMatch(other -> addressOf(other).equals(addressOf(backup)));
+    }
+
+    static boolean isStored(Backup backup) {
+        return backup.getStatus() != null && backup.getStatus().backupId() != null;
+    }
+
+    private static String addressOf(Backup backup) {
+        BackupRepository repository = backup.getSpec().repository();
+        return (repository.endpoint() + "/ " + repository.url() + "/").replaceAll("/+", "/");
+    }
+
+    private Movers.JobRequest request(Backup backup, Context<Backup> context) throws IOException {
         BackupState state = BackupState.find(kubernetes, backup);
         BackupWork.Builder work = BackupWork.newBuilder()
                 .setVolume(Movers.volume(state.volume()))
@@ -254,6 +280,7 @@ public final class BackupReconciler implements Reconciler<Backup> {
                 .setBytesPerSecond(PromisedSpace.bytes(backup.getSpec().bytesPerSecond()))
                 .setCluster(state.cluster().getMetadata().getName())
                 .setResources(SavedResources.yaml(kubernetes, state))
+                .setExpectsRepository(expectsRepository(backup, context))
                 .setVolumeUid(state.resource().getMetadata().getUid())
                 .setSchedule(CustomResources.annotations(backup).getOrDefault(ScheduledBackupReconciler.SCHEDULE, ""))
                 .setEncrypted(CustomResources.isEncrypted(state.resource()));

@@ -177,7 +177,7 @@ public final class RestoreReconciler implements Reconciler<Restore> {
                 .overwritten(keys(outcome.getOverwritten()))
                 .deleted(keys(outcome.getDeleted()))
                 .skipped(keys(outcome.getSkipped()))
-                .failed(keys(outcome.getDamaged(), outcome.getLocked()))
+                .failed(keys(outcome.getDamaged(), outcome.getLocked(), outcome.getLacking()))
                 .unchanged(outcome.getUnchanged().getCount());
         return end(restore, status, summarize(restore.getSpec(), outcome));
     }
@@ -207,13 +207,19 @@ public final class RestoreReconciler implements Reconciler<Restore> {
         Optional<String> damaged = some(outcome.getDamaged());
         damaged.ifPresent(keys -> clauses.add("damaged in the backup, so try an older one for these: " + keys));
         if (outcome.getMissingFiles() > 0) {
-            clauses.add("the backup lacks " + outcome.getMissingFiles() + " files that were unreadable");
+            clauses.add("the backup lacks " + outcome.getMissingFiles() + " files that were unreadable"
+                    + some(outcome.getLacking())
+                            .map(keys -> ", so try an older one for these: " + keys)
+                            .orElse(""));
         }
         boolean omitsDeletions = spec.delete() && (damaged.isPresent() || outcome.getMissingFiles() > 0);
         if (omitsDeletions) {
             clauses.add("files that are not in the backup were kept, because it is not whole");
         }
-        boolean isComplete = locked.isEmpty() && damaged.isEmpty() && !omitsDeletions;
+        boolean isComplete = locked.isEmpty()
+                && damaged.isEmpty()
+                && !omitsDeletions
+                && outcome.getLacking().getCount() == 0;
         return new Explanation(isComplete ? COMPLETE : INCOMPLETE, String.join("; ", clauses));
     }
 

@@ -167,10 +167,8 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
                 .max(Instant::compareTo)
                 .ifPresent(time -> status.lastSuccessfulTime(time.toString()));
         deleteOldRecords(runs);
-        boolean hasStoredBackup = status.lastSuccessfulTime() != null
-                || backups.stream()
-                        .anyMatch(backup ->
-                                backup.getStatus() != null && backup.getStatus().backupId() != null);
+        boolean hasStoredBackup =
+                status.lastSuccessfulTime() != null || backups.stream().anyMatch(BackupReconciler::isStored);
         maintenance.step(schedule, status, hasStoredBackup, now);
         Explanation state = state(status, backups);
         boolean isReady = status.lastSuccessfulTime() != null
@@ -297,12 +295,18 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
 
     /**
      * Keeps the Backup resources of the latest runs and of those that are copying, so that failing ones do not pile up. What they stored
-     * stays as spec.keep says.
+     * stays as spec.keep says. The last run that stored a backup stays too: it shows that the repository must exist.
      */
     private void deleteOldRecords(Map<Instant, List<Backup>> runs) {
+        Optional<Instant> lastStored = runs.values().stream()
+                .flatMap(List::stream)
+                .filter(BackupReconciler::isStored)
+                .map(ScheduledBackupReconciler::due)
+                .max(Comparator.naturalOrder());
         runs.keySet().stream()
                 .sorted(Comparator.reverseOrder())
                 .skip(SHOWN_RUNS)
+                .filter(time -> !lastStored.equals(Optional.of(time)))
                 .map(runs::get)
                 .filter(run -> run.stream().noneMatch(BackupReconciler::isCopying))
                 .flatMap(List::stream)

@@ -60,6 +60,7 @@ import io.moorage.testkit.RetainingAzureStore;
 import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestFiles;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -219,6 +220,32 @@ class BackupReconcilerTest {
                 .noneMatch(Entry::hasLock);
         assertThatThrownBy(() -> TestFiles.put(small, "c", new byte[1], CallOptions.DEFAULT))
                 .hasMessageContaining("of at most 1 entries");
+    }
+
+    @Test
+    void aRepositoryThatWasUsedIsNotCreatedAgainUnasked() throws Exception {
+        volume("photos", null);
+        backup("first", repository("backup-key"));
+        awaitBackup("first", "True Complete");
+        // The job closes the repository after it has reported its result.
+        await().atMost(PATIENCE)
+                .untilAsserted(
+                        () -> assertThat(directory.resolve("backups/locks")).isEmptyDirectory());
+        Files.move(directory.resolve("backups"), directory.resolve("unplugged"));
+        Files.createDirectory(directory.resolve("backups"));
+        backup("second", repository("backup-key"));
+        awaitBackup("second", "False CopyFailed");
+        assertThat(directory.resolve("backups")).isEmptyDirectory();
+
+        kubernetes
+                .client()
+                .resources(Backup.class)
+                .inNamespace(kubernetes.namespace())
+                .withName("second")
+                .patch(
+                        PatchContext.of(PatchType.JSON_MERGE),
+                        "{\"metadata\":{\"annotations\":{\"moorage.io/new-repository\":\"true\"}}}");
+        awaitBackup("second", "True Complete");
     }
 
     @Test
