@@ -304,7 +304,7 @@ public interface ControlPlane extends AutoCloseable {
         return "";
     }
 
-    /** Explains why the control plane's answers may be out of date; "" if they are not. */
+    /** Explains why the control plane's answers may be out of date, or that it has lost a key; "" if neither is so. */
     default String trouble() {
         return "";
     }

@@ -35,6 +35,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Manages the cluster by custom resources of one namespace: requests change the resources, the operator carries the changes out, and
@@ -308,7 +310,14 @@ public final class KubernetesControlPlane implements ControlPlane {
 
     @Override
     public String trouble() {
-        return watch.trouble();
+        Stream<String> lostKey = watch.cluster().map(StorageCluster::getStatus).stream()
+                .flatMap(status -> status.conditions().stream())
+                .filter(condition -> Moorage.DEGRADED.equals(condition.getType())
+                        && Moorage.S3_KEY_LOST.equals(condition.getReason()))
+                .map(Condition::getMessage);
+        return Stream.concat(Stream.of(watch.trouble()), lostKey)
+                .filter(text -> !text.isEmpty())
+                .collect(Collectors.joining("; "));
     }
 
     @Override

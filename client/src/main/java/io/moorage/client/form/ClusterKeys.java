@@ -1,5 +1,6 @@
 package io.moorage.client.form;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.DataKey;
@@ -20,6 +21,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * Secret keys that all API servers of a cluster share, from a file: those for SSE-S3, which wrap the keys of extents and of sealed objects, and those for
@@ -30,6 +35,9 @@ public final class ClusterKeys {
 
     /** Name of the key that the operator creates. It is the same in every cluster, so that a restore or a second site finds one. */
     public static final String DEFAULT_NAME = "moorage-default";
+
+    /** Begins the name of each key that was the default key before. Extents that it has wrapped still name {@link #DEFAULT_NAME}. */
+    private static final String FORMER_DEFAULT = DEFAULT_NAME + ".former-";
 
     /** File with that key, beside the certificate of an API server. */
     public static final String DEFAULT_FILE = "s3-key";
@@ -114,6 +122,35 @@ public final class ClusterKeys {
         return new ClusterKeys(all);
     }
 
+    /** Returns lines for those of the former default keys that these keys lack, under names that {@link #unwrap} tries too; "" if none. */
+    public String linesToKeep(ClusterKeys former) {
+        StringBuilder lines = new StringBuilder();
+        Set<String> known = fingerprints();
+        former.byId.forEach((name, key) -> {
+            if (isDefault(name) && known.add(former.fingerprint(name))) {
+                lines.append(FORMER_DEFAULT + former.fingerprint(name) + " "
+                        + Base64.getEncoder().encodeToString(key) + "\n");
+            }
+        });
+        return lines.toString();
+    }
+
+    /** Returns a short hash of each key and of the name by which extents refer to it. They are no secrets. */
+    public SortedSet<String> fingerprints() {
+        return byId.keySet().stream().map(this::fingerprint).collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private String fingerprint(String name) {
+        return Hashing.hmacSha256(byId.get(name))
+                .hashString("fingerprint of " + (isDefault(name) ? DEFAULT_NAME : name), StandardCharsets.UTF_8)
+                .toString()
+                .substring(0, 8);
+    }
+
+    private static boolean isDefault(String name) {
+        return name.equals(DEFAULT_NAME) || name.startsWith(FORMER_DEFAULT);
+    }
+
     private static String secretOf(String name) {
         return name.equals(DEFAULT_NAME) ? "CLUSTER-s3-default-key" : "CLUSTER-s3-encryption";
     }
@@ -151,7 +188,7 @@ public final class ClusterKeys {
         ExtentForm form = extent.getForm();
         require(form.getKeyName());
         try {
-            byte[] key = wrappingKeys.get(form.getKeyName()).open(form.getKey().toByteArray(), CONTEXT);
+            byte[] key = open(form.getKeyName(), form.getKey().toByteArray());
             return extent.toBuilder()
                     .setForm(form.toBuilder().clearKeyName().setKey(ByteString.copyFrom(key)))
                     .build();
@@ -162,6 +199,23 @@ public final class ClusterKeys {
                             + "' for SSE-S3 is not the one that encrypted the data; bring back"
                             + " its former value in the Secret " + secretOf(form.getKeyName())
                             + ", and restart the API servers");
+        }
+    }
+
+    private byte[] open(String name, byte[] wrapped) throws GeneralSecurityException {
+        try {
+            return wrappingKeys.get(name).open(wrapped, CONTEXT);
+        } catch (GeneralSecurityException e) {
+            for (String former : byId.keySet()) {
+                if (name.equals(DEFAULT_NAME) && former.startsWith(FORMER_DEFAULT)) {
+                    try {
+                        return wrappingKeys.get(former).open(wrapped, CONTEXT);
+                    } catch (GeneralSecurityException other) {
+                        e.addSuppressed(other);
+                    }
+                }
+            }
+            throw e;
         }
     }
 }

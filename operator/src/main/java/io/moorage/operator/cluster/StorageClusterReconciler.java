@@ -21,6 +21,7 @@ import io.moorage.admin.placement.RelocationRules;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus;
@@ -41,6 +42,7 @@ import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
 import io.moorage.operator.common.OneProcess;
 import io.moorage.operator.keys.KeyTasks;
+import io.moorage.operator.keys.S3KeyCheck;
 import io.moorage.operator.mover.MoverSupervision;
 import io.moorage.operator.mover.Movers;
 import io.moorage.operator.tiering.ColdStoreStatuses;
@@ -56,6 +58,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -131,6 +134,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     private final GroupManager groupManager;
     private final MoverSupervision mover;
     private final KeyTasks keyTasks;
+    private final Map<String, S3KeyCheck> s3KeyChecks = new ConcurrentHashMap<>();
 
     private final DeletedVolumes deletedVolumes;
     private final ScrubSchedule scrubs;
@@ -312,6 +316,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         changes.blocked().forEach(blocked -> round.report(events, "GroupsBlocked", blocked));
         workloads.rollOut(round, context.getClient());
         manageKeys(round, client);
+        checkS3Keys(round, client, context.getClient());
         deleteUnclaimedData(round);
         DiskReplacement.decide(
                         round.cluster,
@@ -356,6 +361,26 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                         round.isUpdating(),
                         (subject, task) -> groupTasks.startSlow(subject, "managing them", task, () -> {})));
         round.keysChange |= round.snapshot.ledGroups().stream().anyMatch(RelocationRules::takesPartInMigration);
+    }
+
+    private void checkS3Keys(ClusterRound round, MoorageClient client, KubernetesClient kubernetes) {
+        String uid = round.cluster.getMetadata().getUid();
+        S3KeyCheck check = s3KeyChecks.computeIfAbsent(uid, key -> new S3KeyCheck());
+        Optional<String> known = check.problem();
+        known.ifPresent(problem -> round.report(events, Moorage.S3_KEY_LOST, problem));
+        if (round.isUpdating()) {
+            // Nodes of earlier releases list no keys of objects.
+            return;
+        }
+        groupTasks.startSlow(
+                "keys for SSE-S3 of " + uid,
+                "checking them",
+                () -> check.step(kubernetes, round.cluster, client, round.snapshot),
+                () -> {
+                    if (!check.problem().equals(known)) {
+                        endedGroupTasks.propagateEvent(ResourceID.fromResource(round.cluster));
+                    }
+                });
     }
 
     private void replaceDisk(ClusterRound round, DiskReplacement replacement, KubernetesClient kubernetes) {
@@ -425,6 +450,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         mover.forget(cluster);
         deletedVolumes.forget(cluster);
         coldTier.forget(cluster);
+        s3KeyChecks.remove(cluster.getMetadata().getUid());
         workloads.forget(cluster);
         metrics.forget(cluster);
         onDeleted.accept(cluster);

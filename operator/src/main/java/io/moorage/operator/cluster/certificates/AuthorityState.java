@@ -205,7 +205,8 @@ record AuthorityState(
             return request.own().filter(own -> !isSame(own, issuer));
         }
         boolean isOurs = issuer.certificate().getSubjectX500Principal().equals(request.authorityName());
-        boolean isOld = !now.isBefore(renewalTime(issuer.certificate(), CertificateAuthority.LIFETIME));
+        boolean isOld = !now.isBefore(
+                issuer.certificate().getNotAfter().toInstant().minus(CertificateAuthority.LIFETIME.dividedBy(3)));
         return isOurs && !isOld && rotation.equals(request.rotation())
                 ? Optional.empty()
                 : Optional.of(CertificateAuthority.create(request.authorityName(), now));

@@ -41,6 +41,9 @@ record CertificateAuthority(X509Certificate certificate, Optional<PrivateKey> ke
     /** Certificates are backdated by this time, for machines whose clocks are behind. */
     static final Duration CLOCK_SKEW = Duration.ofMinutes(5);
 
+    /** A CA that was made while the clock was ahead must be valid when that is corrected: replacing it would lock out all clients. */
+    private static final Duration BACKDATING = Duration.ofDays(400);
+
     private static final int SERIAL_BITS = 127;
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -66,7 +69,7 @@ record CertificateAuthority(X509Certificate certificate, Optional<PrivateKey> ke
             X509v3CertificateBuilder certificate = new JcaX509v3CertificateBuilder(
                             name,
                             newSerial(),
-                            Date.from(now.minus(CLOCK_SKEW)),
+                            Date.from(now.minus(BACKDATING)),
                             Date.from(now.plus(LIFETIME)),
                             name,
                             pair.getPublic())

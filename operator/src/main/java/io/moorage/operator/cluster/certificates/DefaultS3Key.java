@@ -3,6 +3,8 @@ package io.moorage.operator.cluster.certificates;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.common.Explanation;
@@ -22,11 +24,16 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>Objects cannot be read without it, so it exists twice. Its own Secret has no owner, and outlives the StorageCluster as the disks do.
  * API servers read a copy beside their certificate. Each is restored from the other; a new key is drawn only if both are gone.
+ * If the Secret gets another key, the one in the copy is added to it as a former key, so objects of both stay readable.
  */
 @NullMarked
 final class DefaultS3Key {
     private static final String ENTRY = "keys";
     private static final int KEY_BYTES = 32;
+
+    /** API servers read at most 64 KiB of keys. */
+    private static final int MAX_CHARACTERS = 32 << 10;
+
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private DefaultS3Key() {}
@@ -54,14 +61,50 @@ final class DefaultS3Key {
         }
         String line = ClusterCertificates.decode(secret).getOrDefault(ENTRY, "");
         try {
-            ClusterKeys.parse(line.lines().toList(), "the entry " + ENTRY + " of Secret " + name);
-            return Optional.of(line);
+            ClusterKeys keys = ClusterKeys.parse(line.lines().toList(), "the entry " + ENTRY + " of Secret " + name);
+            ClusterKeys former = parseCopy(copy.get().orElse(""));
+            String kept = keys.linesToKeep(former);
+            if (keys.find(ClusterKeys.DEFAULT_NAME).isEmpty()
+                    && former.find(ClusterKeys.DEFAULT_NAME).isPresent()) {
+                throw new IllegalArgumentException("Secret " + name + " has no key " + ClusterKeys.DEFAULT_NAME);
+            }
+            return Optional.of(kept.isEmpty() ? line : store(secret, line.stripTrailing() + "\n" + kept, kubernetes));
         } catch (IllegalArgumentException e) {
             problems.add(new Explanation(
                     "S3KeyNotUsable",
                     Reasons.of(e) + "; delete the Secret, and the operator restores it from the API servers' copy"));
             return Optional.empty();
         }
+    }
+
+    private static ClusterKeys parseCopy(String lines) {
+        try {
+            return ClusterKeys.parse(lines.lines().toList(), "the copy");
+        } catch (IllegalArgumentException e) {
+            return ClusterKeys.NONE;
+        }
+    }
+
+    /** Returns the lines when the Secret has them. Throws IllegalArgumentException if it cannot take them. */
+    private static String store(Secret secret, String lines, KubernetesClient kubernetes) {
+        String name = "Secret " + secret.getMetadata().getName();
+        if (Boolean.TRUE.equals(secret.getImmutable()) || lines.length() > MAX_CHARACTERS) {
+            throw new IllegalArgumentException(
+                    name
+                            + " has another key than the API servers, and cannot take theirs too, because it is immutable or too long");
+        }
+        ClusterKeys.parse(lines.lines().toList(), name);
+        Map<String, Object> patch = Map.of(
+                "metadata",
+                Map.of("resourceVersion", secret.getMetadata().getResourceVersion()),
+                "data",
+                Map.of(ENTRY, Base64.getEncoder().encodeToString(lines.getBytes(StandardCharsets.UTF_8))));
+        kubernetes
+                .resource(secret)
+                .patch(
+                        PatchContext.of(PatchType.JSON_MERGE),
+                        kubernetes.getKubernetesSerialization().asJson(patch));
+        return lines;
     }
 
     private static String draw() {

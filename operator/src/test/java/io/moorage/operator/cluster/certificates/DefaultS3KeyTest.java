@@ -2,6 +2,7 @@ package io.moorage.operator.cluster.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.moorage.client.form.ClusterKeys;
@@ -9,6 +10,7 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.keys.KeySources;
 import io.moorage.operator.testing.TestKubernetes;
+import io.moorage.protocol.v1.Extent;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,5 +58,37 @@ class DefaultS3KeyTest {
         assertThat(DefaultS3Key.keep(cluster, kubernetes.client(), () -> key, problems))
                 .isEmpty();
         assertThat(problems).extracting(Explanation::reason).containsExactly("S3KeyNotUsable");
+    }
+
+    @Test
+    void aKeyThatIsReplacedStillDecrypts() throws IOException {
+        kubernetes.cluster("c", 3);
+        StorageCluster cluster = kubernetes.get(StorageCluster.class, "c");
+        List<Extent> written = new ArrayList<>();
+        Optional<String> lines = Optional.empty();
+        for (int round = 0; round < 3; round++) {
+            Optional<String> copy = lines;
+            DefaultS3Key.keep(cluster, kubernetes.client(), Optional::empty, problems);
+            Optional<String> joined = DefaultS3Key.keep(cluster, kubernetes.client(), () -> copy, problems);
+            assertThat(DefaultS3Key.keep(cluster, kubernetes.client(), () -> joined, problems))
+                    .isEqualTo(joined);
+            List<String> stored = KeySources.clusterKeys(kubernetes.client(), cluster);
+            assertThat(stored)
+                    .hasSize(round + 1)
+                    .isEqualTo(joined.orElseThrow().lines().toList());
+
+            ClusterKeys keys = ClusterKeys.parse(stored, "keys");
+            Extent.Builder extent = Extent.newBuilder();
+            keys.wrap(
+                    extent.getFormBuilder().setKey(ByteString.copyFromUtf8("plain")),
+                    keys.current().orElseThrow());
+            written.add(extent.build());
+            assertThat(written)
+                    .map(each -> keys.unwrap(each).getForm().getKey().toStringUtf8())
+                    .containsOnly("plain");
+            kubernetes.delete(Secret.class, "c-s3-default-key");
+            lines = joined;
+        }
+        assertThat(problems).isEmpty();
     }
 }
