@@ -59,6 +59,8 @@
     <test.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.jvm>
     <!-- Tests of clusters wait for half of their time, so two cores have room for three. -->
     <test.forks>3</test.forks>
+    <!-- Runs the tests that the profile "drills" repeats as users run Moorage. CI names a java of the image's version. -->
+    <test.imageJava>${java.home}/bin/java</test.imageJava>
     <!-- Long tests that kill processes, cut links and break disks. Only the profile "drills" runs them, and the *IT. -->
     <test.drills>**/NemesisTest.java, **/LeaderKilledAtEachStepTest.java, **/ReplacedLeaderReadsTest.java, **/DeliberateBugsTest.java, **/NodeFailureTest.java, **/GroupRecoveryTest.java, **/ReplicaRemovalTest.java, **/DataGroupsTest.java, **/SecondSiteTest.java, **/ClockSkewTest.java, **/TornWriteTest.java, **/FullDiskTest.java, **/DiskErrorTest.java, **/ScrubTest.java</test.drills>
 

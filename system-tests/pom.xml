@@ -114,7 +114,7 @@
             <artifactId>maven-failsafe-plugin</artifactId>
             <executions>
               <execution>
-                <!-- The tests of S3 that need only ports and users, once more, against `moorage serve`. -->
+                <!-- The tests of S3 that need only ports and users, once more, against `moorage serve` behind nginx. -->
                 <id>s3-of-serve</id>
                 <goals>
                   <goal>integration-test</goal>
@@ -122,8 +122,27 @@
                 <configuration>
                   <test>S3CopyOfReplacedTest,S3ErrorsTest,S3InterruptedTest,S3MinioTest,S3MultipartTest,S3ObjectsTest,S3OptionsTest,S3RequestsTest,S3ToolsTest</test>
                   <reportNameSuffix>serve</reportNameSuffix>
+                  <jvm>${test.imageJava}</jvm>
                   <systemPropertyVariables>
                     <moorage.test.serve>true</moorage.test.serve>
+                    <moorage.test.nginx>true</moorage.test.nginx>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+              <execution>
+                <!-- The tests of REST, the console and the clients once more, behind nginx. KvRestTest runs those of Python. -->
+                <id>behind-nginx</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <test>BehindNginx,ConsoleAccessTest,ConsoleChangesTest,KvRestTest,RestTest,SdkKeysTest,SdkTest</test>
+                  <reportNameSuffix>nginx</reportNameSuffix>
+                  <jvm>${test.imageJava}</jvm>
+                  <forkCount>2</forkCount>
+                  <systemPropertyVariables>
+                    <moorage.test.speedUp>4</moorage.test.speedUp>
+                    <moorage.test.nginx>true</moorage.test.nginx>
                   </systemPropertyVariables>
                 </configuration>
               </execution>

@@ -1,6 +1,7 @@
 package io.moorage.it.s3;
 
 import io.moorage.api.users.Users.AccessKey;
+import io.moorage.it.Nginx;
 import io.moorage.it.S3Fixture;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -100,11 +101,18 @@ final class SignedHttp {
             head.append("Host: 127.0.0.1:").append(S3Fixture.port()).append("\r\n");
         }
         head.append("Connection: close\r\n\r\n");
-        return exchange(head.toString(), body);
+        boolean isCut = request.firstMatchingHeader("Content-Length")
+                .filter(length -> Long.parseLong(length) > body.length)
+                .isPresent();
+        return exchange(head.toString(), body, isCut);
     }
 
     /** Sends exactly these bytes and reads until the server closes the connection. */
     static Answer exchange(String head, byte[] body) throws IOException {
+        return exchange(head, body, false);
+    }
+
+    private static Answer exchange(String head, byte[] body, boolean isCut) throws IOException {
         try (Socket socket = new Socket("127.0.0.1", S3Fixture.port())) {
             socket.setSoTimeout(20_000);
             OutputStream out = socket.getOutputStream();
@@ -116,7 +124,10 @@ final class SignedHttp {
             } catch (IOException e) {
                 // The server answered early and closed its side; the answer is read below.
             }
-            socket.shutdownOutput();
+            // nginx does not answer a client that has closed its side.
+            if (isCut || !Nginx.IS_BEFORE_FIXTURES) {
+                socket.shutdownOutput();
+            }
             return parse(socket.getInputStream());
         }
     }
