@@ -2,7 +2,6 @@ package io.moorage.it.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -15,7 +14,6 @@ import io.moorage.it.TestUsers;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.SocketTimeoutException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -89,14 +87,16 @@ class RateLimitsTest {
     }
 
     @Test
-    void aRefusalWaitsForAShortBodySoThatTheConnectionStaysUsable() throws Exception {
+    void theConnectionStaysUsableAfterARefusal() throws Exception {
         try (Socket socket = beginUpload(S3Fixture.bob(), "/storage/volumes/of-another/files/a", "")) {
-            socket.setSoTimeout(200);
-            assertThatThrownBy(socket.getInputStream()::read).isInstanceOf(SocketTimeoutException.class);
-            socket.setSoTimeout(30_000);
-            socket.getOutputStream().write(new byte[5000]);
             assertThat(new String(socket.getInputStream().readNBytes(12), UTF_8))
                     .isEqualTo("HTTP/1.1 403");
+            socket.getOutputStream().write(new byte[5000]);
+            socket.getOutputStream()
+                    .write("GET /storage/health/live HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n"
+                            .getBytes(UTF_8));
+            assertThat(new String(socket.getInputStream().readAllBytes(), UTF_8))
+                    .contains("HTTP/1.1 200");
         }
     }
 
