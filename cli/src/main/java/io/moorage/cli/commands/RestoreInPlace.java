@@ -79,6 +79,7 @@ final class RestoreInPlace {
             print("skip", status.path("skipped"));
             print("fail", status.path("failed"));
         }
+        session.console().out().flush();
         List<String> lines = new ArrayList<>();
         if (!status.has("completionTime")) {
             lines.add(
