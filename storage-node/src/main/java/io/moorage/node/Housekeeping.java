@@ -2,10 +2,12 @@ package io.moorage.node;
 
 import io.moorage.node.config.NodeConfig;
 import io.moorage.node.disk.DiskSpace;
+import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.raft.group.LeaderWatch;
 import io.moorage.node.replica.Checkpoints;
 import io.moorage.node.replica.Replica;
+import io.moorage.node.replica.StateDamage;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore;
@@ -60,6 +62,7 @@ final class Housekeeping implements AutoCloseable {
     private final ScheduledExecutorService scheduler;
     private final PeriodicJobs jobs;
     private final PeerClient peers;
+    private final DiskFaults faults;
 
     /** By group: the log index whose state this node has last proposed for comparison. */
     private final Map<UUID, Long> comparedIndexes = new HashMap<>();
@@ -67,7 +70,14 @@ final class Housekeeping implements AutoCloseable {
     private long comparisons;
     private long lastAuditNanos = System.nanoTime();
 
-    Housekeeping(RaftHost raft, PeerClient peers, DiskSpace space, Checkpoints checkpoints, NodeConfig config) {
+    Housekeeping(
+            RaftHost raft,
+            PeerClient peers,
+            DiskSpace space,
+            Checkpoints checkpoints,
+            NodeConfig config,
+            StorageDirectory directory) {
+        this.faults = new DiskFaults(raft, directory, System::nanoTime);
         this.raft = raft;
         this.peers = peers;
         this.space = space;
@@ -85,6 +95,7 @@ final class Housekeeping implements AutoCloseable {
         if (!config.network().isInProcess()) {
             forPeers(1000, "reconnecting to other nodes", peers::reconnect);
             forPeers(1000, "looking up the addresses of other nodes", raft::checkPeerAddresses);
+            forPeers(2000, "handing over from failed disks", () -> forEachReplica(faults::handOver));
             add(SLOW_ROUND_MS, 3 * SLOW_ROUND_MS, "checking for superseded groups", raft::checkSupersession);
         }
         long idleWatchMs = config.network().isInProcess()
@@ -96,7 +107,11 @@ final class Housekeeping implements AutoCloseable {
         forPeers(500, "asking for the keys of locked replicas", raft.encrypted()::maintain);
         forPeers(1000, "downloading missing extents", () -> forEachReplica(Replica::repair));
         forPeers(SLOW_ROUND_MS, "freeing extents", this::freeExtents);
-        forPeers(2000, "rebuilding damaged states", () -> forEachReplica(this::rebuildIfDamaged));
+        forPeers(2000, "rebuilding damaged states", () -> forEachReplica(faults::repairState));
+        everyMillis(
+                TimeScale.pause(Duration.ofSeconds(15)).toMillis(),
+                "looking for deleted directories",
+                () -> forEachReplica(faults::checkFiles));
         everyMillis(60_000, "closing idle checkpoints", checkpoints::closeIdle);
         // Proposed by each group's leader, and applied by all its members.
         forCommands(200, "expiring leases", () -> forEachLedGroup(this::expireLeases));
@@ -138,6 +153,9 @@ final class Housekeeping implements AutoCloseable {
         boolean mustYield;
         try {
             replica = raft.replica(group);
+            if (faults.awaitsSalvage(replica)) {
+                return;
+            }
             // No other member can take over from the only one. Its reads need no space, and its log is preallocated.
             mustYield = space.isExhausted() && !raft.isOnlyMember(group);
         } catch (CallException e) {
@@ -147,6 +165,9 @@ final class Housekeeping implements AutoCloseable {
         if (replica.hasFailed() && replica.isOutOfSpace()) {
             raft.stopped().stopForSpace(group, replica.failure());
         } else if (replica.hasFailed()) {
+            if (replica.stateDamage().isAtLeast(StateDamage.Level.FATAL)) {
+                raft.membership().stopDamaged(group, replica.failure());
+            }
             raft.stopped().stop(group, replica.failure() + "; restart the node when the cause is fixed");
         } else if (mustYield) {
             raft.stopped()
@@ -155,12 +176,6 @@ final class Housekeeping implements AutoCloseable {
                             "only " + space.freeBytes()
                                     + " bytes are free, too few to write its log: delete other files "
                                     + "from the disk, or give the node a larger one");
-        }
-    }
-
-    private void rebuildIfDamaged(Replica replica) throws IOException {
-        if (replica.stateDamage().isKnown() && !raft.isOnlyMember(replica.group())) {
-            raft.membership().stopDamaged(replica.group(), "records of its state cannot be read");
         }
     }
 

@@ -146,7 +146,8 @@ public final class StorageNode implements AutoCloseable {
                     new ScrubInterval(config.scrub().interval(), identity.id(), directory.createdMs()),
                     clock));
             metrics = new NodeMetrics(raft, space, scrubber);
-            part(new Housekeeping(raft, peers, space, checkpoints, config)).start();
+            part(new Housekeeping(raft, peers, space, checkpoints, config, directory))
+                    .start();
             scrubber.begin();
             nodeService = new NodeServiceImpl(
                     config, identity, raft, space, scrubber, clock.millis(), pool("admin", 16, 1024));

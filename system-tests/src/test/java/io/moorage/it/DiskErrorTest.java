@@ -4,6 +4,7 @@ import static io.moorage.testkit.TestFiles.content;
 import static io.moorage.testkit.TestFiles.get;
 import static io.moorage.testkit.TestFiles.put;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.moorage.client.CallOptions;
@@ -84,6 +85,18 @@ class DiskErrorTest {
         CallOptions eventual = CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_EVENTUAL);
         assertThat(get(volume, "quorum", eventual)).isEqualTo(data);
         assertThat(get(volume, "before", eventual)).isEqualTo(data);
+    }
+
+    @Test
+    void leaderThatCannotWriteExtentsHandsOver() throws Exception {
+        GroupId group = volume.volume().group();
+        int leader = cluster.leader(group);
+        cluster.setDisk(leader, (file, channel) -> {
+            throw new IOException("injected input/output error");
+        });
+        put(volume, "file", content(1_000_000), QUORUM.withDeadline(Duration.ofSeconds(60)));
+
+        await().atMost(Duration.ofSeconds(90)).ignoreExceptions().until(() -> cluster.leader(group) != leader);
     }
 
     /** When a replica closes, Ratis retries its last snapshot without end, and the node must not wait for it. */

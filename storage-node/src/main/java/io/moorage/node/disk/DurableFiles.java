@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -39,6 +40,16 @@ public final class DurableFiles {
         sync(to.getParent());
         if (!from.getParent().equals(to.getParent())) {
             sync(from.getParent());
+        }
+    }
+
+    /** Gives a file a second name in another directory, or copies it if the file system has no hard links. The name is not synced. */
+    public static void linkOrCopy(Path file, Path directory) throws IOException {
+        Path target = directory.resolve(file.getFileName());
+        try {
+            Files.createLink(target, file);
+        } catch (FileSystemException | UnsupportedOperationException e) {
+            sync(Files.copy(file, target));
         }
     }
 

@@ -3,9 +3,11 @@ package io.moorage.node.disk;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SystemFiles;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
@@ -14,19 +16,23 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The data directory of one storage node. A process holds its lock while it is open.
  *
  * <pre>
  * node.json              format version, node name, incarnation
+ * node.json.copy         the same after a checksum; replaces a damaged node.json
  * lock                   locked by the process that uses the directory
  * raft/{group}/          Raft log of each replica
  * groups/{group}/        state, extents and wrapped keys of each replica
  * locked/{group}/        Raft log of an encrypted replica, only while the node starts
- * lost/                  files of an incomplete replica that did not fit when its loss was accepted; kept for manual inspection
+ * lost/                  what a salvage has replaced, or could not use; kept for manual inspection
  * accept-loss            created by the owner, so that the next start opens incomplete replicas that are only copies
  * spare-space            see {@link SpareSpace}
  * new-log/               Raft log of a replica, only while it is created
@@ -39,6 +45,7 @@ public final class StorageDirectory implements AutoCloseable {
     /** Version of the layout and of all files in the directory. A node refuses any other. */
     public static final int FORMAT_VERSION = 2;
 
+    private static final Logger LOG = LoggerFactory.getLogger(StorageDirectory.class);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
@@ -87,7 +94,11 @@ public final class StorageDirectory implements AutoCloseable {
         try {
             Files.createDirectories(root);
             lock = lock(root);
+            boolean hasCopy = restoreIdentity(root);
             Identity identity = readOrCreate(root, nodeName);
+            if (!hasCopy) {
+                copyIdentity(root);
+            }
             Files.createDirectories(root.resolve("raft"));
             Files.createDirectories(root.resolve("groups"));
             Files.createDirectories(root.resolve("removed"));
@@ -175,6 +186,44 @@ public final class StorageDirectory implements AutoCloseable {
                     "storage directory " + root + " is in use by another storage node; stop that node first", null);
         }
         return channel;
+    }
+
+    /** Replaces node.json if it differs from an intact copy. Returns whether there is such a copy. */
+    private static boolean restoreIdentity(Path root) throws IOException {
+        Path file = root.resolve("node.json");
+        byte[] copy = readIfPossible(root.resolve("node.json.copy"));
+        byte[] content = Arrays.copyOfRange(copy, Math.min(Integer.BYTES, copy.length), copy.length);
+        if (content.length == 0 || ByteBuffer.wrap(copy).getInt() != Crc32c.of(content)) {
+            return false;
+        }
+        if (!Arrays.equals(content, readIfPossible(file))) {
+            LOG.warn("{} is damaged or missing; restoring it from its copy", file);
+            DurableFiles.write(file, content);
+        }
+        return true;
+    }
+
+    private static byte[] readIfPossible(Path file) {
+        try {
+            return Files.readAllBytes(file);
+        } catch (IOException e) {
+            return new byte[0];
+        }
+    }
+
+    /** A full disk must not prevent the start. */
+    private static void copyIdentity(Path root) {
+        try {
+            byte[] content = Files.readAllBytes(root.resolve("node.json"));
+            DurableFiles.write(
+                    root.resolve("node.json.copy"),
+                    ByteBuffer.allocate(Integer.BYTES + content.length)
+                            .putInt(Crc32c.of(content))
+                            .put(content)
+                            .array());
+        } catch (IOException e) {
+            LOG.warn("cannot copy node.json in {}: {}", root, e.toString());
+        }
     }
 
     private static Identity readOrCreate(Path root, String nodeName) throws IOException, UnusableException {

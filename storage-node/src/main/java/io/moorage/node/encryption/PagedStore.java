@@ -29,15 +29,15 @@ import java.util.TreeMap;
  * and never merged (Johnson and Shasha 1993). The writer must close its own cursors before it writes.
  */
 final class PagedStore extends ForwardingStore {
-    private static final long ROOT = 0;
-    private static final long COUNTER = 1;
+    static final long ROOT = 0;
+    static final long COUNTER = 1;
     private static final long LAST = -1;
 
     PagedStore(KeyValueStore below) {
         super(below);
     }
 
-    private static boolean hasNames(Family family) {
+    static boolean hasNames(Family family) {
         return switch (family) {
             case HEAD, HISTORY, VERSIONS, PINS, LEASES -> true;
             case META, DATA, REFS, SESSIONS, CHANGES -> false;
@@ -49,7 +49,7 @@ final class PagedStore extends ForwardingStore {
         return ByteBuffer.wrap(Arrays.copyOf(key, Long.BYTES)).getLong();
     }
 
-    private static byte[] address(long volume, long page) {
+    static byte[] address(long volume, long page) {
         return ByteBuffer.allocate(2 * Long.BYTES).putLong(volume).putLong(page).array();
     }
 

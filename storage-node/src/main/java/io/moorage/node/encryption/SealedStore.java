@@ -22,7 +22,7 @@ import net.jpountz.lz4.LZ4Factory;
  */
 public final class SealedStore extends ForwardingStore {
     /** Greater than the keys of all records. In META it holds the id of the store's key, unencrypted. */
-    private static final byte[] KEY_ID = HexFormat.of().parseHex("ff".repeat(33));
+    static final byte[] KEY_ID = HexFormat.of().parseHex("ff".repeat(33));
 
     private static final int MIN_COMPRESSED_BYTES = 128;
     private static final int TRAILER_BYTES = Integer.BYTES + 1;
@@ -84,7 +84,7 @@ public final class SealedStore extends ForwardingStore {
     @Override
     protected byte[] get(KeyValueReader source, Family family, byte[] key) {
         byte[] sealed = source.get(family, key);
-        return sealed == null ? null : unseal(family, key, sealed);
+        return sealed == null ? null : unseal(dataKey, family, key, sealed);
     }
 
     @Override
@@ -103,7 +103,7 @@ public final class SealedStore extends ForwardingStore {
 
             @Override
             public byte[] value() {
-                return unseal(family, sealed.key(), sealed.value());
+                return unseal(dataKey, family, sealed.key(), sealed.value());
             }
 
             @Override
@@ -141,7 +141,7 @@ public final class SealedStore extends ForwardingStore {
         return new Mutation(plain.family(), plain.key(), dataKey.seal(packed, context(plain.family(), plain.key())));
     }
 
-    private byte[] unseal(Family family, byte[] key, byte[] sealed) {
+    static byte[] unseal(DataKey dataKey, Family family, byte[] key, byte[] sealed) {
         byte[] packed;
         try {
             packed = dataKey.open(sealed, context(family, key));

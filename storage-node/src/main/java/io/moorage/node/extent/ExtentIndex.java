@@ -255,16 +255,9 @@ final class ExtentIndex implements AutoCloseable {
 
     private IOException failed(String verb, RocksDBException e) {
         IOException failure = new IOException("cannot " + verb + " the extent index: " + e.getMessage(), e);
-        if (isDamage(failure)) {
+        if (RocksKeyValueStore.isDamage(failure)) {
             onDamage.accept(failure);
         }
         return failure;
-    }
-
-    /** Whether a call failed because a file of the index is damaged or missing. RocksDB's Java API has no code for the latter. */
-    static boolean isDamage(IOException failure) {
-        return RocksKeyValueStore.isCorruption(failure)
-                || failure.getCause() instanceof RocksDBException e
-                        && String.valueOf(e.getMessage()).contains("No such file");
     }
 }

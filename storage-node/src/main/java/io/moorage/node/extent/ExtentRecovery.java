@@ -175,15 +175,20 @@ final class ExtentRecovery {
         }
     }
 
-    /** Returns the offset at which there is no further header. */
+    /** Returns the offset at which the chain of headers first ends. */
     private long readFile(Path file, long volume, long number, boolean suspect) throws IOException {
         int added = 0;
         long offset = 0;
+        long chainEnd = Long.MAX_VALUE;
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            while (true) {
+            long size = channel.size();
+            while (offset < size) {
                 ExtentFormat.Header header = readHeader(channel, offset);
-                if (header == null) {
-                    break;
+                if (header == null || chainEnd < offset && header.key().volume() != volume) {
+                    // A damaged header must not cost the extents after it. They begin at multiples of its size.
+                    chainEnd = Math.min(chainEnd, offset);
+                    offset += ExtentFormat.DATA_OFFSET;
+                    continue;
                 }
                 ByteBuffer trailer = read(
                         channel,
@@ -218,7 +223,7 @@ final class ExtentRecovery {
         if (added > 0) {
             LOG.info("{} extents of {} added to the index again", added, file);
         }
-        return offset;
+        return Math.min(chainEnd, offset);
     }
 
     /** Marks a file whose sync failed. */

@@ -2,6 +2,7 @@ package io.moorage.node.extent;
 
 import com.google.common.base.Strings;
 import io.moorage.node.disk.DurableFiles;
+import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.protocol.Reasons;
 import java.io.IOException;
@@ -119,7 +120,7 @@ public final class ExtentStore implements AutoCloseable {
         try {
             return recover(new ExtentStore(directory, options, clock, syncer, disk, resources));
         } catch (IOException e) {
-            if (!ExtentIndex.isDamage(e)) {
+            if (!RocksKeyValueStore.isDamage(e)) {
                 throw e;
             }
             LOG.warn("{}: rebuilding the index from the extent files: {}", directory, e.getMessage());
@@ -359,6 +360,11 @@ public final class ExtentStore implements AutoCloseable {
             totalBytes += file.total();
         }
         return new Stats(liveBytes, totalBytes - liveBytes, files.size(), openFiles.size(), corruptions.get());
+    }
+
+    /** Refuses all writes from now on. */
+    public void fail(IOException cause) {
+        syncFailed(cause);
     }
 
     /** Returns the failure since which the store refuses writes. */

@@ -1,8 +1,10 @@
 package io.moorage.node.kv;
 
+import io.moorage.node.kv.KeyValueReader.Cursor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BiConsumer;
 
 /**
  * An ordered store with atomic batches. There is no write-ahead log, because the Raft log is one: a write is durable only after
@@ -29,12 +31,37 @@ public interface KeyValueStore extends KeyValueReader, AutoCloseable {
         public StoreIoException(String message, Throwable cause) {
             super(message, cause);
         }
+
+        /** Whether stored bytes are damaged or missing, so that trying again does not help. */
+        public boolean isDamage() {
+            return RocksKeyValueStore.isDamage(this);
+        }
     }
 
     View view();
 
     /** Writes all or nothing. The range deletes take effect before the mutations. */
     void write(List<RangeDelete> deletes, List<Mutation> mutations);
+
+    /** Sets one key. */
+    default void put(Family family, byte[] key, byte[] value) {
+        write(List.of(), List.of(new Mutation(family, key, value)));
+    }
+
+    /** Deletes one key. */
+    default void delete(Family family, byte[] key) {
+        put(family, key, null);
+    }
+
+    /** Visits the records in [from, to) as they are now. The visitor may write. */
+    default void forEach(Family family, byte[] from, byte[] to, BiConsumer<byte[], byte[]> visitor) {
+        try (View view = view();
+                Cursor cursor = view.scan(family, from, to)) {
+            for (; cursor.valid(); cursor.next()) {
+                visitor.accept(cursor.key(), cursor.value());
+            }
+        }
+    }
 
     /** Makes everything written so far durable. */
     void flush();

@@ -1,5 +1,6 @@
 package io.moorage.node.kv;
 
+import com.google.common.base.Throwables;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -36,6 +37,7 @@ public final class RocksKeyValueStore implements KeyValueStore {
     private static final byte[] DEFAULT_FAMILY = "default".getBytes(StandardCharsets.UTF_8);
 
     private final RocksDB db;
+    private final ColumnFamilyHandle mirror;
     private final RocksResources.WriteBatchPool batches;
     private final Map<Family, ColumnFamilyHandle> handles = new EnumMap<>(Family.class);
     /** Native objects to close with the database, in the order of their creation. */
@@ -44,7 +46,7 @@ public final class RocksKeyValueStore implements KeyValueStore {
     private final WriteOptions writeOptions = own(new WriteOptions().setDisableWAL(true));
     private final ReadOptions readOptions = own(new ReadOptions());
 
-    private RocksKeyValueStore(Path directory, RocksResources resources) throws RocksDBException {
+    private RocksKeyValueStore(Path directory, RocksResources resources, boolean movesBlobs) throws RocksDBException {
         batches = resources.writeBatches();
         DBOptions options = own(new DBOptions()
                 .setCreateIfMissing(true)
@@ -57,7 +59,13 @@ public final class RocksKeyValueStore implements KeyValueStore {
                 .setMaxLogFileSize(4 * MIB)
                 .setInfoLogLevel(InfoLogLevel.WARN_LEVEL));
         List<ColumnFamilyDescriptor> descriptors = new ArrayList<>();
-        descriptors.add(new ColumnFamilyDescriptor(DEFAULT_FAMILY, own(new ColumnFamilyOptions())));
+        descriptors.add(new ColumnFamilyDescriptor(
+                DEFAULT_FAMILY,
+                own(new ColumnFamilyOptions()
+                        .setTableFormatConfig(resources.newTableConfig())
+                        .setWriteBufferSize(8 * MIB)
+                        .setArenaBlockSize(RocksResources.ARENA_BLOCK_BYTES)
+                        .setCompressionType(CompressionType.LZ4_COMPRESSION))));
         for (Family family : Family.values()) {
             ColumnFamilyOptions familyOptions = own(new ColumnFamilyOptions()
                     .setTableFormatConfig(resources.newTableConfig().setBlockSize(16 * 1024))
@@ -74,34 +82,52 @@ public final class RocksKeyValueStore implements KeyValueStore {
                         .setEnableBlobFiles(true)
                         .setMinBlobSize(1024)
                         .setBlobFileSize(64L * MIB)
-                        .setEnableBlobGarbageCollection(true)
+                        .setEnableBlobGarbageCollection(movesBlobs)
                         .setBlobCompressionType(CompressionType.LZ4_COMPRESSION);
             }
             descriptors.add(new ColumnFamilyDescriptor(family.name().getBytes(StandardCharsets.UTF_8), familyOptions));
         }
         List<ColumnFamilyHandle> opened = new ArrayList<>();
         db = RocksDB.open(options, directory.toString(), descriptors, opened);
-        own(opened.get(0));
+        mirror = own(opened.get(0));
         for (Family family : Family.values()) {
             handles.put(family, own(opened.get(family.ordinal() + 1)));
+        }
+        try {
+            Mirror.refresh(db, handles::get, writeOptions);
+        } catch (RocksDBException e) {
+            close();
+            throw e;
         }
     }
 
     /** Opens the store, creating it and its directory if they do not exist. */
     public static RocksKeyValueStore open(Path directory, RocksResources resources) throws IOException {
+        return open(directory, resources, true);
+    }
+
+    /** @param movesBlobs false: compactions read no blob, and a blob file is freed only when all its values are deleted */
+    public static RocksKeyValueStore open(Path directory, RocksResources resources, boolean movesBlobs)
+            throws IOException {
         Files.createDirectories(directory);
         try {
-            return new RocksKeyValueStore(directory, resources);
+            return new RocksKeyValueStore(directory, resources, movesBlobs);
         } catch (RocksDBException e) {
             throw new IOException("cannot open the store in " + directory + ": " + e.getMessage(), e);
         }
     }
 
-    /** Whether {@link #open} failed because a file of the store is damaged or missing. */
-    public static boolean isCorruption(IOException failure) {
-        return failure.getCause() instanceof RocksDBException rocks
-                && rocks.getStatus() != null
-                && rocks.getStatus().getCode() == Status.Code.Corruption;
+    /** Whether a call failed because a file of a store is damaged, unreadable or missing. RocksDB's Java API has a code only for the first. */
+    public static boolean isDamage(Throwable failure) {
+        List<Throwable> causes = Throwables.getCausalChain(failure);
+        if (causes.get(causes.size() - 1) instanceof RocksDBException rocks) {
+            String message = String.valueOf(rocks.getMessage());
+            return rocks.getStatus() != null && rocks.getStatus().getCode() == Status.Code.Corruption
+                    || message.contains("No such file")
+                    || message.contains("While pread");
+        }
+        // An encrypted record or page that RocksDB has accepted.
+        return causes.stream().anyMatch(StoreIoException.class::isInstance);
     }
 
     @Override
@@ -125,13 +151,17 @@ public final class RocksKeyValueStore implements KeyValueStore {
         try {
             for (RangeDelete delete : deletes) {
                 batch.deleteRange(handles.get(delete.family()), delete.from(), delete.to());
+                if (Mirror.covers(delete.family(), delete.from())) {
+                    batch.deleteRange(
+                            mirror,
+                            Mirror.key(delete.family(), delete.from()),
+                            Mirror.key(delete.family(), delete.to()));
+                }
             }
             for (Mutation mutation : mutations) {
-                ColumnFamilyHandle handle = handles.get(mutation.family());
-                if (mutation.value() == null) {
-                    batch.delete(handle, mutation.key());
-                } else {
-                    batch.put(handle, mutation.key(), mutation.value());
+                add(batch, handles.get(mutation.family()), mutation.key(), mutation.value());
+                if (Mirror.covers(mutation.family(), mutation.key())) {
+                    add(batch, mirror, Mirror.key(mutation.family(), mutation.key()), mutation.value());
                 }
             }
             db.write(writeOptions, batch);
@@ -139,6 +169,15 @@ public final class RocksKeyValueStore implements KeyValueStore {
             throw new StoreIoException("cannot write to the store: " + e.getMessage(), e);
         } finally {
             batches.release(batch);
+        }
+    }
+
+    private static void add(WriteBatch batch, ColumnFamilyHandle family, byte[] key, byte[] value)
+            throws RocksDBException {
+        if (value == null) {
+            batch.delete(family, key);
+        } else {
+            batch.put(family, key, value);
         }
     }
 
@@ -150,7 +189,9 @@ public final class RocksKeyValueStore implements KeyValueStore {
             throw new IllegalStateException("store is closed");
         }
         try (FlushOptions options = new FlushOptions().setWaitForFlush(true)) {
-            db.flush(options, new ArrayList<>(handles.values()));
+            List<ColumnFamilyHandle> all = new ArrayList<>(handles.values());
+            all.add(mirror);
+            db.flush(options, all);
         } catch (RocksDBException e) {
             throw new StoreIoException("cannot flush the store: " + e.getMessage(), e);
         }

@@ -4,6 +4,7 @@ import io.moorage.node.extent.ExtentException;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentReader;
+import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.GroupStore.ExtentCopy;
@@ -28,6 +29,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -74,6 +76,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
     private long appliesSinceMs;
 
     private volatile Share share;
+    private volatile Consumer<StoreIoException> onAuditFailure = failure -> {};
 
     /** The share for which the last audit has looked; null if none was completed since the state was opened. */
     private volatile Share audited;
@@ -103,6 +106,11 @@ final class ExtentReconciler implements DownloadPool.Queue {
 
         this.missing = new MissingExtents(nanoTime);
         this.reaper = new ExtentReaper(resources.extentOptions(), resources.clock(), nanoTime);
+    }
+
+    /** @param listener learns that an audit could not read the state */
+    void onAuditFailure(Consumer<StoreIoException> listener) {
+        onAuditFailure = listener;
     }
 
     void open(StoredShares opened) {
@@ -364,6 +372,9 @@ final class ExtentReconciler implements DownloadPool.Queue {
             repair();
         } catch (RuntimeException e) {
             audited = null;
+            if (e instanceof StoreIoException unreadable) {
+                onAuditFailure.accept(unreadable);
+            }
             if (isWorking.getAsBoolean()) {
                 LOG.warn("group {}: audit of extents failed and will be repeated: {}", group, e.toString());
             }

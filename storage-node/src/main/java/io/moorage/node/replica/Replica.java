@@ -1,10 +1,13 @@
 package io.moorage.node.replica;
 
+import com.google.common.base.Throwables;
+import com.google.common.collect.Sets;
 import io.moorage.node.encryption.LogCipher;
 import io.moorage.node.extent.ExtentException;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentReader;
 import io.moorage.node.extent.ExtentStore;
+import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.replica.ReplicaLifecycle.State;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.GroupStore;
@@ -92,7 +95,7 @@ public final class Replica {
         this.directory = directory;
         this.resources = resources;
         this.stateDirectory = data.stateDirectory();
-        this.stateDamage = new StateDamage(directory.resolve("damaged-state"));
+        this.stateDamage = data.damage();
         this.lostCold = new LostColdExtents(directory.resolve("lost-cold-extents"));
         this.logCipher = new LogCipher(resources.keys(), group);
         this.peers = new PeerDownloads(group, members, resources.peers());
@@ -105,6 +108,7 @@ public final class Replica {
                 this::readNow,
                 lifecycle::isWorking,
                 System::nanoTime);
+        reconciler.onAuditFailure(stateDamage::note);
     }
 
     public UUID group() {
@@ -252,6 +256,7 @@ public final class Replica {
     public void flush() throws IOException {
         extents.flush();
         store.flush();
+        stateDirectory.copyManifest();
     }
 
     /**
@@ -308,7 +313,7 @@ public final class Replica {
         try {
             opened = stateDirectory.open();
             store = opened;
-            stateDamage.set(false);
+            stateDamage.set(StateDamage.Level.NONE);
             lifecycle.finish(State.REPLACING_STATE);
             reconciler.stateReplaced();
         } finally {
@@ -394,6 +399,7 @@ public final class Replica {
      */
     public void maintain(boolean fullAudit, boolean spaceIsScarce) throws IOException {
         if (lifecycle.isWorking()) {
+            stateDirectory.copyManifest();
             reconciler.maintain(fullAudit, spaceIsScarce);
         }
     }
@@ -419,6 +425,10 @@ public final class Replica {
     }
 
     private void fail(State next, String reason, Throwable cause) {
+        if (Throwables.getCausalChain(cause).stream()
+                .anyMatch(each -> each instanceof StoreIoException e && e.isDamage())) {
+            stateDamage.raise(StateDamage.Level.FATAL);
+        }
         if (lifecycle.fail(next, reason, cause)) {
             LOG.error("group {}: replica failed: {}", group, reason, cause);
         }
@@ -454,6 +464,11 @@ public final class Replica {
         return isComplete ? ReplicaState.REPLICA_STATE_READY : ReplicaState.REPLICA_STATE_CATCHING_UP;
     }
 
+    /** See {@link ReplicaData#avoidDamage}. */
+    public boolean avoidsDamage() {
+        return !stateDirectory.movesBlobs;
+    }
+
     public StateDamage stateDamage() {
         return stateDamage;
     }
@@ -470,10 +485,16 @@ public final class Replica {
 
     /** Returns the only volumes for which a replica with {@link #unavailableExtents} is incomplete; none if any volume may be affected. */
     public Set<Long> unavailableOwners() {
-        if (unavailableExtents() == 0 || lifecycle.state() != State.SERVING || stateDamage.isKnown()) {
+        Set<Long> damaged = stateDamage.volumes();
+        if (unavailableExtents() == 0
+                || lifecycle.state() != State.SERVING
+                || stateDamage.isKnown() && damaged.isEmpty()) {
             return Set.of();
         }
-        return reconciler.missingOwners().orElse(Set.of());
+        return reconciler
+                .missingOwners()
+                .map(owners -> Set.copyOf(Sets.union(owners, damaged)))
+                .orElse(Set.of());
     }
 
     public LostColdExtents lostCold() {
@@ -487,10 +508,7 @@ public final class Replica {
 
     /** Explains in a clause why extents are missing. */
     public String describeMissing() {
-        return stateDamage.isKnown()
-                ? "its state is damaged, and is rebuilt when all other members are healthy. Without those, delete the files that"
-                        + " `moorage fsck` names and run it again, or restore a backup"
-                : reconciler.describeMissing();
+        return stateDamage.isKnown() ? stateDamage.describe() : reconciler.describeMissing();
     }
 
     /** Returns the extents that cannot be downloaded, and about which their home groups have to be asked. */
@@ -541,6 +559,7 @@ public final class Replica {
         } finally {
             if (store != null) {
                 store.close();
+                stateDirectory.copyManifest();
             }
             stateLock.unlockWrite(stamp);
         }

@@ -35,6 +35,8 @@ public final class ReplicaData implements AutoCloseable {
 
     private final ReplicaResources resources;
     private final StateDirectory stateDirectory;
+    private final StateDamage damage;
+    private final Path directory;
     private @Nullable GroupStore state;
     private boolean isCopy;
     private @Nullable ExtentStore extents;
@@ -45,7 +47,37 @@ public final class ReplicaData implements AutoCloseable {
         this.extentDirectory = directory.resolve(Replica.EXTENTS);
         this.lossRecord = directory.resolve("incomplete-extent-files");
         this.resources = resources;
+        this.directory = directory;
+        this.damage = new StateDamage(directory.resolve("damaged-state"));
         this.stateDirectory = new StateDirectory(directory, resources);
+    }
+
+    public StateDamage damage() {
+        return damage;
+    }
+
+    /**
+     * Lets a member of a larger group work around the damage for which it has failed, until it is closed again. The other members may have
+     * the same damaged blob, and then none can be rebuilt. The next recheck finds out whether a file needs that blob.
+     */
+    public void avoidDamage() {
+        if (damage.level() == StateDamage.Level.FATAL) {
+            stateDirectory.movesBlobs = false;
+            damage.set(StateDamage.Level.LOST);
+        }
+    }
+
+    /** Closes the stores, and moves the state into a directory, so that the replica opens with an empty one. */
+    public void discardState(Path aside) throws IOException {
+        close();
+        stateDirectory.moveTo(aside);
+        damage.set(StateDamage.Level.NONE);
+    }
+
+    /** Closes the stores, and begins to build a new state. */
+    public StateSalvage beginSalvage() throws IOException {
+        close();
+        return new StateSalvage(group, directory, stateDirectory, damage, resources);
     }
 
     public StateDirectory stateDirectory() {

@@ -3,45 +3,126 @@ package io.moorage.node.replica;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
+import io.moorage.node.kv.RocksKeyValueStore;
+import io.moorage.node.store.LostContent;
 import io.moorage.node.store.StoreView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Remembers, also across restarts, that records of a replica's state cannot be read. Such a replica is rebuilt when all other members are
- * healthy. Until then, and as an only copy, it serves its other records but does not count as complete. Thread-safe.
+ * healthy, and an only copy is salvaged. Until then it serves its other records but does not count as complete. Thread-safe.
  */
 @NullMarked
 public final class StateDamage {
     private static final Logger LOG = LoggerFactory.getLogger(StateDamage.class);
 
+    /** A recheck reads the whole state, so the pause after it is this many times as long. */
+    private static final int RECHECK_PAUSE_FACTOR = 20;
+
+    /** Findings only raise the level. A salvage, a new state or a recheck lowers it. */
+    public enum Level {
+        NONE,
+        /** The state is sound, and has files whose content a salvage could not save. */
+        LOST,
+        /** The bytes of small files are unreadable. That alone is not worth the pause of a salvage. */
+        CONTENTS,
+        /** Other records are unreadable, or a scrub has found the damage. An only copy is salvaged at once. */
+        RECORDS,
+        /** The salvage lacks space or the owner's consent. The next start tries again. */
+        POSTPONED,
+        /** The replica has failed for the damage. An only copy does not open without a salvage. */
+        FATAL
+    }
+
     private final Path file;
-    private volatile boolean isKnown;
+    private volatile Level level = Level.NONE;
+    private volatile Set<Long> volumes = Set.of();
+    private volatile boolean isStranded;
+    private volatile String advice = "";
+    private volatile long checkedVersion = -1;
+    private volatile long nextCheckNanos = System.nanoTime();
 
     StateDamage(Path file) {
         this.file = file;
-        this.isKnown = Files.exists(file);
+        if (Files.exists(file)) {
+            try {
+                level = Level.valueOf(Files.readString(file));
+            } catch (IOException | IllegalArgumentException e) {
+                // Earlier releases leave the file empty.
+                level = Level.CONTENTS;
+            }
+        }
+    }
+
+    public Level level() {
+        return level;
     }
 
     public boolean isKnown() {
-        return isKnown;
+        return level != Level.NONE;
     }
 
-    public synchronized void set(boolean isDamaged) {
-        if (isKnown != isDamaged) {
-            isKnown = isDamaged;
+    public boolean isAtLeast(Level other) {
+        return level.compareTo(other) >= 0;
+    }
+
+    /** Notes what the failure of a read says about the state. */
+    public void note(RuntimeException failure) {
+        if (failure instanceof LostContent) {
+            raise(failure.getCause() == null ? Level.LOST : Level.CONTENTS);
+        } else if (RocksKeyValueStore.isDamage(failure)) {
+            raise(Level.RECORDS);
+        }
+    }
+
+    /** Returns the ids of the volumes in which the last {@link #recheck} found unreadable files; empty if any volume may have some. */
+    public Set<Long> volumes() {
+        return isAtLeast(Level.RECORDS) ? Set.of() : volumes;
+    }
+
+    public synchronized void raise(Level found) {
+        if (found != Level.LOST) {
+            // This may be another file than those that are known.
+            checkedVersion = -1;
+        }
+        if (!isAtLeast(found)) {
+            set(found);
+            LOG.error("{}: {}", file.getParent(), describe());
+        }
+    }
+
+    /** Whether the replica stays in use because the other members are not healthy either. */
+    public boolean isStranded() {
+        return isStranded;
+    }
+
+    public void strand() {
+        isStranded = true;
+    }
+
+    /** Notes why the state was not salvaged, and what the owner can do. */
+    public void postpone(String reason) {
+        advice = reason;
+        raise(Level.POSTPONED);
+    }
+
+    synchronized void set(Level next) {
+        if (level != next) {
+            level = next;
+            isStranded = false;
+            volumes = Set.of();
+            checkedVersion = -1;
             try {
-                if (isDamaged) {
-                    LOG.error(
-                            "the state in {} is damaged; it stays in use until all other members are healthy",
-                            file.getParent());
-                    DurableFiles.write(file, "");
-                } else {
+                if (next == Level.NONE) {
                     Files.deleteIfExists(file);
+                } else {
+                    DurableFiles.write(file, next.name());
                 }
             } catch (IOException e) {
                 LOG.warn("cannot change {}: {}", file, e.toString());
@@ -49,17 +130,56 @@ public final class StateDamage {
         }
     }
 
-    /** Reads all records, and notes whether one is damaged. The bytes of deleted files, which the change feed may keep for long, do not count. */
+    /** Explains the damage and its remedy in a clause. */
+    String describe() {
+        String remedy = "delete the files that `moorage fsck` names and run it again, or restore a backup";
+        return switch (level) {
+            case NONE, LOST -> "its state was salvaged, and some files are lost: " + remedy;
+            case CONTENTS ->
+                "its state is damaged, and is rebuilt when all other members are healthy. Without those, " + remedy;
+            case RECORDS, POSTPONED, FATAL ->
+                advice.isEmpty()
+                        ? "its state is damaged, and is rebuilt when all other members are healthy, or salvaged if there are none"
+                        : advice;
+        };
+    }
+
+    /** Whether the unreadable files may have been deleted or replaced since the last {@link #recheck}, whose pause has passed. */
+    public boolean isRecheckDue(long version) {
+        return isKnown() && version != checkedVersion && System.nanoTime() - nextCheckNanos >= 0;
+    }
+
+    /** Reads all records, and forgets the damage if no file is unreadable. The bytes of deleted files do not count. */
     public void recheck(StoreView view) {
+        if (isAtLeast(Level.RECORDS)) {
+            return;
+        }
+        long startNanos = System.nanoTime();
         try {
             for (Family family : Family.values()) {
                 if (family != Family.DATA) {
                     view.scan(family, new byte[0], Long.MAX_VALUE);
                 }
             }
-            set(view.hasDamagedContents());
+            Set<Long> found = view.volumesWithDamagedContents();
+            if (view.hasReadErrors()) {
+                raise(Level.CONTENTS);
+            }
+            volumes = found;
+            if (volumes.isEmpty()) {
+                forgetContents();
+            }
         } catch (StoreIoException e) {
-            set(true);
+            note(e);
+        } finally {
+            checkedVersion = view.version();
+            nextCheckNanos = startNanos + RECHECK_PAUSE_FACTOR * (System.nanoTime() - startNanos);
+        }
+    }
+
+    private synchronized void forgetContents() {
+        if (!isAtLeast(Level.RECORDS)) {
+            set(Level.NONE);
         }
     }
 }

@@ -4,6 +4,8 @@ import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.encryption.SealedStore;
 import io.moorage.node.kv.CachedKeyValueStore;
 import io.moorage.node.kv.KeyValueStore;
+import io.moorage.node.kv.KeyValueStore.StoreIoException;
+import io.moorage.node.kv.Manifest;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.StoreView;
@@ -26,6 +28,7 @@ import java.util.function.Consumer;
  * state/      the current state
  * incoming/   a copy from another member that is not complete
  * rewritten/  a copy with another key, or without deleted records, that is not complete
+ * salvage/    files of a {@link StateSalvage} that is not complete
  * ready/      a complete copy, which replaces state/ when the state is opened next
  * purged      log index up to which state and log have no trace of volumes that have migrated away; absent: 0
  * </pre>
@@ -36,8 +39,13 @@ public final class StateDirectory {
     private final Path ready;
     private final Path rewritten;
     private final Path purged;
+    private final Path salvage;
+    private final Manifest manifest;
     private final ReplicaResources resources;
     private volatile long keyId;
+
+    /** See {@link ReplicaData#avoidDamage}. */
+    volatile boolean movesBlobs = true;
 
     /** @param replica directory of the replica */
     public StateDirectory(Path replica, ReplicaResources resources) {
@@ -46,7 +54,38 @@ public final class StateDirectory {
         this.ready = replica.resolve("ready");
         this.rewritten = replica.resolve("rewritten");
         this.purged = replica.resolve("purged");
+        this.salvage = replica.resolve("salvage");
+        this.manifest = new Manifest(current);
         this.resources = resources;
+    }
+
+    /** See {@link Manifest#updateCopy}. */
+    void copyManifest() {
+        manifest.updateCopy();
+    }
+
+    /** The directory of the state that would open. */
+    Path stored() {
+        return Files.exists(ready) ? ready : current;
+    }
+
+    Path salvage() {
+        return salvage;
+    }
+
+    /** Replaces the state of a closed replica by a complete one. One rename decides which of the two a crash leaves. */
+    void replaceBy(Path state) throws IOException {
+        promoteCopy();
+        DurableFiles.move(state, ready);
+        promoteCopy();
+    }
+
+    private void promoteCopy() throws IOException {
+        if (Files.exists(ready)) {
+            // A crash between these two steps leaves ready/, and the next start repeats them.
+            DurableFiles.deleteTree(current);
+            DurableFiles.move(ready, current);
+        }
     }
 
     /** Applied log index of a closed replica; -1 if its current state is missing, damaged, or about to be replaced. */
@@ -71,6 +110,7 @@ public final class StateDirectory {
      * @throws IOException for causes other than damage, such as a full disk or a newer format
      */
     Stored inspect(Consumer<GroupStore> owner) throws IOException {
+        manifest.mend();
         boolean isCopy = Files.exists(ready);
         Path state = isCopy ? ready : current;
         Path pointer = state.resolve("CURRENT");
@@ -82,17 +122,17 @@ public final class StateDirectory {
                             .anyMatch(file -> file.toString().endsWith(".sst"));
             return new Stored(0, -1, isCopy, hasTables ? pointer + " is missing" : "");
         }
-        String manifest = Files.readString(pointer, StandardCharsets.ISO_8859_1).strip();
-        if (manifest.matches("MANIFEST-\\d+") && !Files.exists(state.resolve(manifest))) {
-            return new Stored(0, -1, isCopy, state.resolve(manifest) + " is missing");
+        String named = Files.readString(pointer, StandardCharsets.ISO_8859_1).strip();
+        if (named.matches("MANIFEST-\\d+") && !Files.exists(state.resolve(named))) {
+            return new Stored(0, -1, isCopy, state.resolve(named) + " is missing");
         }
         try {
             GroupStore store = open(state);
             GroupStore.Position position = store.position();
             owner.accept(store);
             return new Stored(position.term(), position.index(), isCopy, "");
-        } catch (IOException e) {
-            if (RocksKeyValueStore.isCorruption(e)) {
+        } catch (IOException | StoreIoException e) {
+            if (RocksKeyValueStore.isDamage(e)) {
                 return new Stored(0, -1, isCopy, "its state is damaged or lacks a file: " + e.getMessage());
             }
             throw e;
@@ -124,17 +164,14 @@ public final class StateDirectory {
 
     /** Opens the state, after replacing it with a complete copy if there is one. */
     GroupStore open() throws IOException {
-        if (Files.exists(ready)) {
-            // A crash between these two steps leaves ready/, and the next start repeats them.
-            DurableFiles.deleteTree(current);
-            Files.move(ready, current, StandardCopyOption.ATOMIC_MOVE);
-        }
+        promoteCopy();
         deleteIncompleteCopies();
         return open(current);
     }
 
     void deleteIncompleteCopies() throws IOException {
         DurableFiles.deleteTree(incoming);
+        DurableFiles.deleteTree(salvage);
         DurableFiles.deleteTree(rewritten);
     }
 
@@ -228,7 +265,13 @@ public final class StateDirectory {
     }
 
     private KeyValueStore openRecords(Path directory) throws IOException {
-        KeyValueStore stored = RocksKeyValueStore.open(directory, resources.rocks());
+        KeyValueStore stored;
+        try {
+            stored = RocksKeyValueStore.open(directory, resources.rocks(), movesBlobs);
+        } finally {
+            // Each opening begins a new manifest.
+            copyManifest();
+        }
         try {
             long id = SealedStore.keyId(stored);
             if (directory.equals(current)) {

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.moorage.node.extent.ExtentException;
 import io.moorage.node.rpc.CallException;
+import io.moorage.node.store.LostContent;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
@@ -54,6 +55,13 @@ final class CallErrors {
             return ErrorDetail.newBuilder()
                     .setCode(code(extent.reason()))
                     .setMessage(extent.getMessage())
+                    .setNotApplied(true)
+                    .build();
+        }
+        if (thrown instanceof LostContent) {
+            return ErrorDetail.newBuilder()
+                    .setCode(ErrorCode.ERROR_CODE_CORRUPT)
+                    .setMessage(thrown.getMessage())
                     .setNotApplied(true)
                     .build();
         }

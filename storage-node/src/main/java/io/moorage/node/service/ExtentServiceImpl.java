@@ -12,7 +12,9 @@ import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.replica.DownloadPool;
 import io.moorage.node.replica.Replica;
+import io.moorage.node.replica.StateDamage;
 import io.moorage.node.service.GrpcCalls.PacedStream;
+import io.moorage.node.store.LostContent;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.ExtentForms;
@@ -150,6 +152,9 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
                             ExtentException.Reason.MISSING,
                             "inline extent " + range.getIdHigh() + " no longer exists",
                             null));
+        } catch (StoreIoException | LostContent e) {
+            replica.stateDamage().note(e);
+            throw e;
         }
         send(stream, Unpooled.wrappedBuffer(bytes.toByteArray()), Crc32c.of(bytes));
     }
@@ -239,13 +244,17 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
             try (Replica.Reading reading = replica.read(request.getMinVersion(), GrpcCalls.deadline(0))) {
                 CheckReferencesResponse result = reading.view().checkReferences(request.getVolumeId());
                 if (result.getDamagedCount() > 0) {
-                    replica.stateDamage().set(true);
+                    replica.stateDamage()
+                            .raise(
+                                    reading.view().hasReadErrors()
+                                            ? StateDamage.Level.CONTENTS
+                                            : StateDamage.Level.LOST);
                 } else if (replica.stateDamage().isKnown()) {
                     replica.stateDamage().recheck(reading.view());
                 }
                 return result;
             } catch (StoreIoException e) {
-                replica.stateDamage().set(true);
+                replica.stateDamage().note(e);
                 return CheckReferencesResponse.newBuilder()
                         .addFaults("its state is damaged, so the check has ended early: " + e.getMessage())
                         .build();

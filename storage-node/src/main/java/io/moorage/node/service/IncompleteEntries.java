@@ -1,7 +1,10 @@
 package io.moorage.node.service;
 
 import io.moorage.node.extent.ExtentKey;
+import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.replica.Replica;
+import io.moorage.node.store.LostAndFound;
+import io.moorage.node.store.StoreView;
 import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
@@ -25,6 +28,8 @@ final class IncompleteEntries {
 
     /** Size of an answer; the last entry may exceed it. */
     private static final long MAX_BYTES = 1 << 20;
+    /** Of small files, which are read while the state is known to have unreadable ones. */
+    private static final long MAX_READ_BYTES = 32 << 20;
 
     private final Replica replica;
     private final ListIncompleteRequest request;
@@ -32,6 +37,7 @@ final class IncompleteEntries {
     private final ListIncompleteResponse.Builder found = ListIncompleteResponse.newBuilder();
     private int entries;
     private long bytes;
+    private long readBytes;
 
     IncompleteEntries(Replica replica, ListIncompleteRequest request) {
         this.replica = replica;
@@ -42,21 +48,28 @@ final class IncompleteEntries {
     ListIncompleteResponse list(long deadlineNanos) throws IOException {
         try (Replica.Reading reading = replica.read(request.getMinVersion(), deadlineNanos)) {
             if (request.hasKeptAfter()) {
-                found.setNextKept(
-                        reading.view().keptEntries(request.getVolumeId()).visit(request.getKeptAfter(), this::add));
+                found.setNextKept(reading.view()
+                        .keptEntries(request.getVolumeId())
+                        .visit(request.getKeptAfter(), kept -> add(reading.view(), kept)));
             } else {
-                found.setNext(
-                        reading.view().forEachEntry(request.getVolumeId(), request.getStartAfter(), this::addCurrent));
+                found.setNext(reading.view()
+                        .forEachEntry(
+                                request.getVolumeId(),
+                                request.getStartAfter(),
+                                entry -> addCurrent(reading.view(), entry)));
             }
             return found.build();
         } catch (UncheckedIOException e) {
             throw e.getCause();
+        } catch (StoreIoException e) {
+            replica.stateDamage().note(e);
+            throw e;
         }
     }
 
-    private boolean addCurrent(Entry entry) {
+    private boolean addCurrent(StoreView view, Entry entry) {
         addWrapped(entry, "");
-        return add(entry, found::addEntries);
+        return add(view, entry, found::addEntries);
     }
 
     private void addWrapped(Entry entry, String where) {
@@ -75,20 +88,28 @@ final class IncompleteEntries {
         }
     }
 
-    private boolean add(KeptEntry kept) {
+    private boolean add(StoreView view, KeptEntry kept) {
         addWrapped(kept.getEntry(), kept.getWhere());
-        return add(kept.getEntry(), entry -> found.addKept(kept.toBuilder().setEntry(entry)));
+        return add(
+                view, kept.getEntry(), entry -> found.addKept(kept.toBuilder().setEntry(entry)));
     }
 
     /** Passes the entry on if it is incomplete. Returns whether to read on. */
-    private boolean add(Entry entry, Consumer<Entry> answer) {
+    private boolean add(StoreView view, Entry entry, Consumer<Entry> answer) {
         Entry.Builder incomplete = Entry.newBuilder();
         for (Extent extent : entry.getExtentsList()) {
-            if (!extent.getInline() && !extent.getHole() && isMissing(extent)) {
+            boolean isRead = extent.getInline() && replica.stateDamage().isKnown();
+            readBytes += isRead ? extent.getStoredLength() : 0;
+            if (isRead
+                    ? view.isUnreadable(request.getVolumeId(), extent)
+                    : !extent.getInline() && !extent.getHole() && isMissing(extent)) {
                 incomplete.addExtents(extent);
             }
         }
         if (incomplete.getExtentsCount() > 0) {
+            if (entry.getKey().startsWith(LostAndFound.PREFIX)) {
+                incomplete.addAllMetadata(entry.getMetadataList());
+            }
             Entry built = incomplete
                     .setKey(entry.getKey())
                     .setVersion(entry.getVersion())
@@ -97,7 +118,7 @@ final class IncompleteEntries {
             answer.accept(built);
             bytes += built.getSerializedSize();
         }
-        return ++entries < MAX_ENTRIES && bytes < MAX_BYTES;
+        return ++entries < MAX_ENTRIES && bytes < MAX_BYTES && readBytes < MAX_READ_BYTES;
     }
 
     private boolean isMissing(Extent extent) {

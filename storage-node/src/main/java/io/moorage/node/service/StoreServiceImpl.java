@@ -9,6 +9,7 @@ import io.moorage.node.raft.RaftHost;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.HistoryReader;
+import io.moorage.node.store.LostContent;
 import io.moorage.node.store.StoreView;
 import io.moorage.node.store.StoreView.EntryPage;
 import io.moorage.node.store.ValuePages;
@@ -371,10 +372,14 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
             replica.awaitIndex(index, deadline);
             try (Replica.Reading reading = replica.read(concern.getMinVersion(), deadline)) {
                 return body.apply(reading.view());
-            } catch (StoreIoException e) {
-                replica.stateDamage().set(true);
-                // Within seconds this replica stops, and another one answers.
+            } catch (StoreIoException | LostContent e) {
+                replica.stateDamage().note(e);
+                // Within seconds this replica stops, and another one answers. All replicas have the marker of a
+                // salvage.
                 throw raft.isOnlyMember(group)
+                                || e instanceof LostContent
+                                        && (e.getCause() == null
+                                                || replica.stateDamage().isStranded())
                         ? e
                         : CallException.refused(ErrorCode.ERROR_CODE_UNAVAILABLE, Reasons.of(e));
             }

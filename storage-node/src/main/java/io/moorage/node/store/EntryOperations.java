@@ -362,7 +362,12 @@ final class EntryOperations {
     private void describePrevious(VolumeState volume, Entry old, EntryChange.Builder change) {
         change.setPrevious(old.toBuilder().clearExtents());
         if (old.getExtentsCount() == 1 && old.getExtents(0).getInline()) {
-            change.setPreviousInline(entries.references().inlineBytes(volume.id, old.getExtents(0)));
+            try {
+                change.setPreviousInline(entries.references().inlineBytes(volume.id, old.getExtents(0)));
+            } catch (LostContent e) {
+                // A lost value can be replaced and deleted like one that is too long to be returned.
+                change.clearPreviousInline();
+            }
         }
     }
 }

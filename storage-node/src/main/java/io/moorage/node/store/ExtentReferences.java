@@ -149,7 +149,7 @@ final class ExtentReferences {
     }
 
     /** @param change 1 for a record that is added, -1 for one that is removed */
-    private static void count(VolumeState volume, ExtentRecord record, int change) {
+    static void count(VolumeState volume, ExtentRecord record, int change) {
         volume.extents += change;
         volume.storedBytes += (long) change * record.length();
         if (record.form().getRevision() != volume.formRevision) {
@@ -230,7 +230,11 @@ final class ExtentReferences {
 
     /** Returns the part of an inline extent that belongs to an entry. */
     ByteString inlineBytes(long volume, Extent extent) {
-        return UnsafeByteOperations.unsafeWrap(storedInline(volume, extent), extent.getOffset(), extent.getLength());
+        byte[] bytes = storedInline(volume, extent);
+        if (LostContent.isMarker(bytes, extent)) {
+            throw new LostContent(null);
+        }
+        return UnsafeByteOperations.unsafeWrap(bytes, extent.getOffset(), extent.getLength());
     }
 
     private byte[] storedInline(long volume, Extent extent) {

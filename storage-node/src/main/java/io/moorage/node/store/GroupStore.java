@@ -14,6 +14,7 @@ import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Failure;
 import io.moorage.protocol.v1.Redundancy;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -246,6 +248,22 @@ public final class GroupStore implements AutoCloseable {
      * @throws RuntimeException the state has not changed, and this replica must stop
      */
     public ApplyOutcome apply(long term, long index, CommandBatch batch) {
+        Set<Integer> unreadable = new HashSet<>();
+        while (true) {
+            int known = unreadable.size();
+            try {
+                return apply(term, index, batch, unreadable);
+            } catch (LostContent e) {
+                // The command may have made changes before it met the marker, so the log entry begins again.
+                if (unreadable.size() == known) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    /** @param unreadable ordinals of the commands that are refused because they need {@link LostContent}; gains the next such one */
+    private ApplyOutcome apply(long term, long index, CommandBatch batch, Set<Integer> unreadable) {
         if (index <= position.index()) {
             return new ApplyOutcome(List.of(), List.of(), List.of(), List.of(), List.of(), Set.of(), null);
         }
@@ -265,7 +283,19 @@ public final class GroupStore implements AutoCloseable {
                 if (command.hasVerifyState()) {
                     divergence = divergence == null ? compareHashes(command) : divergence;
                 }
-                results.add(applyOnce(context, command));
+                try {
+                    results.add(
+                            unreadable.contains(i)
+                                    ? refused(
+                                            context,
+                                            transaction.changes(),
+                                            Refusal.of(
+                                                    ErrorCode.ERROR_CODE_CORRUPT, new LostContent(null).getMessage()))
+                                    : applyOnce(context, command));
+                } catch (LostContent e) {
+                    unreadable.add(i);
+                    throw e;
+                }
             }
             context.changeFeed.finishLogEntry();
             context.outbox.finishLogEntry();

@@ -41,6 +41,7 @@ final class ReferenceCheck {
     /** Inline extents that the disk does not give back. */
     private final Set<ExtentId> damaged = new HashSet<>();
 
+    private boolean hasReadErrors;
     private long logicalBytes;
     private long storedBytes;
     private long hiddenEntries;
@@ -90,7 +91,8 @@ final class ReferenceCheck {
             for (; cursor.valid(); cursor.next()) {
                 Extent chunk = ChunkIndex.parse(cursor.value());
                 byte[] key = Keys.extent(id, chunk.getIdHigh(), chunk.getIdLow());
-                if (reader.get(chunk.getInline() ? Family.DATA : Family.REFS, key) == null) {
+                if (!damaged.contains(new ExtentId(chunk.getIdHigh(), chunk.getIdLow()))
+                        && reader.get(chunk.getInline() ? Family.DATA : Family.REFS, key) == null) {
                     fault(
                             "the index of chunks names extent %016x%016x, which does not exist",
                             chunk.getIdHigh(), chunk.getIdLow());
@@ -187,15 +189,28 @@ final class ReferenceCheck {
     }
 
     private void checkBytes(Extent extent) {
+        if (!extent.getInline()) {
+            return;
+        }
+        boolean isDamaged;
         try {
-            if (extent.getInline() && record(Family.DATA, extent) == null) {
+            byte[] bytes = record(Family.DATA, extent);
+            if (bytes == null) {
                 fault("an entry refers to inline bytes of version %d that are not there", extent.getIdHigh());
             }
+            isDamaged = bytes != null && LostContent.isMarker(bytes, extent);
         } catch (StoreIoException e) {
-            if (damaged.size() < MAX_FAULTS) {
-                damaged.add(new ExtentId(extent.getIdHigh(), extent.getIdLow()));
-            }
+            isDamaged = true;
+            hasReadErrors = true;
         }
+        if (isDamaged && damaged.size() < MAX_FAULTS) {
+            damaged.add(new ExtentId(extent.getIdHigh(), extent.getIdLow()));
+        }
+    }
+
+    /** Whether {@link #run} has met damaged bytes, and not only the markers of a salvage. */
+    boolean hasReadErrors() {
+        return hasReadErrors;
     }
 
     private void nameDamaged() {

@@ -6,6 +6,7 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.kv.KeyValueStore;
+import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
@@ -41,10 +42,12 @@ import io.moorage.protocol.v1.Volume;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -56,6 +59,8 @@ public final class StoreView implements AutoCloseable {
     private final GroupStore.Position position;
     /** The volume that was read last, or null. One request needs it several times. */
     private Volume recent;
+
+    private boolean hasReadErrors;
 
     /**
      * A page of a listing of keys.
@@ -317,9 +322,32 @@ public final class StoreView implements AutoCloseable {
         }
     }
 
-    /** Reads the part of an inline extent that an entry names. Empty if the extent has been freed. */
+    /** Whether the bytes of an inline extent are damaged or lost. */
+    public boolean isUnreadable(long volume, Extent extent) {
+        return inlineIfReadable(volume, extent).isEmpty();
+    }
+
+    /** For answers about many entries, which one unreadable entry must not fail. */
+    Optional<ByteString> inlineIfReadable(long volume, Extent extent) {
+        try {
+            return inline(volume, extent);
+        } catch (LostContent e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Reads the part of an inline extent that an entry names. Empty if the extent has been freed. @throws LostContent */
     public Optional<ByteString> inline(long volume, Extent extent) {
-        byte[] bytes = reader(volume).get(Family.DATA, Keys.extent(volume, extent.getIdHigh(), extent.getIdLow()));
+        KeyValueReader reader = reader(volume);
+        byte[] bytes;
+        try {
+            bytes = reader.get(Family.DATA, Keys.extent(volume, extent.getIdHigh(), extent.getIdLow()));
+        } catch (StoreIoException e) {
+            throw e.isDamage() ? new LostContent(e) : e;
+        }
+        if (bytes != null && LostContent.isMarker(bytes, extent)) {
+            throw new LostContent(null);
+        }
         if (bytes == null || extent.getOffset() + extent.getLength() > bytes.length) {
             return Optional.empty();
         }
@@ -351,7 +379,7 @@ public final class StoreView implements AutoCloseable {
                 if (entry != null
                         && entry.getExtentsCount() == 1
                         && entry.getExtents(0).getInline()) {
-                    inline(volume, entry.getExtents(0)).ifPresent(content -> contents.put(key, content));
+                    inlineIfReadable(volume, entry.getExtents(0)).ifPresent(content -> contents.put(key, content));
                     bytes += entry.getSize();
                 }
             }
@@ -374,7 +402,8 @@ public final class StoreView implements AutoCloseable {
 
     /** Reads a page of a volume's change feed. @throws Refusal VOLUME_NOT_FOUND, COMPACTED, INVALID_ARGUMENT */
     public ChangesPage changes(long volume, ChangesPage.Query query) {
-        return ChangesPage.read(view, requireVolume(volume), version(), query, extent -> inline(volume, extent));
+        return ChangesPage.read(
+                view, requireVolume(volume), version(), query, extent -> inlineIfReadable(volume, extent));
     }
 
     /** Finds a lease, with its remaining time. Empty if it has ended. @throws Refusal VOLUME_NOT_FOUND */
@@ -477,6 +506,7 @@ public final class StoreView implements AutoCloseable {
         // An audit would take an empty or outdated page for the truth, and free extents that the other group refers to.
         Emigration.checkServed(view, volume, volume(volume));
         ListExtentsResponse.Builder page = ListExtentsResponse.newBuilder().setAppliedVersion(version());
+        page.setHasLostRecords(LostAndFound.hasNotes(view, volume));
         long prefix = borrowed ? Keys.borrower(volume) : volume;
         byte[] from = after == null
                 ? Keys.from(prefix)
@@ -526,7 +556,9 @@ public final class StoreView implements AutoCloseable {
         if (checked.hasCopying()) {
             throw Volumes.stillCopying(checked.getSpec().getName());
         }
-        CheckReferencesResponse.Builder result = new ReferenceCheck(view, checked).run().toBuilder();
+        ReferenceCheck check = new ReferenceCheck(view, checked);
+        CheckReferencesResponse.Builder result = check.run().toBuilder();
+        hasReadErrors |= check.hasReadErrors();
         for (Volume lender : new Lenders(volumes()).withLenders(volume)) {
             if (lender.hasTombstone()) {
                 for (String fault : new ReferenceCheck(view, lender).run().getFaultsList()) {
@@ -538,11 +570,22 @@ public final class StoreView implements AutoCloseable {
         return result.build();
     }
 
-    /** Whether an entry of any volume has inline bytes that the disk does not give back. Reads all of them. */
-    public boolean hasDamagedContents() {
-        return volumes().stream()
-                .filter(volume -> !volume.hasCopying())
-                .anyMatch(volume -> new ReferenceCheck(view, volume).run().getDamagedCount() > 0);
+    /** Whether a check of this view has met damaged bytes, and not only the markers of a salvage. */
+    public boolean hasReadErrors() {
+        return hasReadErrors;
+    }
+
+    /** Returns the ids of the volumes in which an entry has inline bytes that are damaged or lost. Reads all of them. */
+    public Set<Long> volumesWithDamagedContents() {
+        Set<Long> ids = new HashSet<>();
+        for (Volume volume : volumes()) {
+            ReferenceCheck check = new ReferenceCheck(view, volume);
+            if (!volume.hasCopying() && check.run().getDamagedCount() > 0) {
+                ids.add(volume.getId());
+                hasReadErrors |= check.hasReadErrors();
+            }
+        }
+        return Set.copyOf(ids);
     }
 
     /** Finds extents that are in the wrong tier; see {@link TierPlan}. */

@@ -319,7 +319,7 @@ final class TransactOperations {
         return result.build();
     }
 
-    /** Returns the value of an entry; empty if it is longer than 1 MiB or in extent files. */
+    /** Returns the value of an entry; empty if it is longer than 1 MiB, in extent files, or lost. */
     private Optional<ByteString> value(long volume, Entry entry) {
         if (entry.getSize() > StoreLimits.MAX_VALUE_BYTES) {
             return Optional.empty();
@@ -329,10 +329,14 @@ final class TransactOperations {
             if (!extent.getInline() && !extent.getHole()) {
                 return Optional.empty();
             }
-            value = value.concat(
-                    extent.getHole()
-                            ? ByteString.copyFrom(new byte[extent.getLength()])
-                            : entries.references().inlineBytes(volume, extent));
+            try {
+                value = value.concat(
+                        extent.getHole()
+                                ? ByteString.copyFrom(new byte[extent.getLength()])
+                                : entries.references().inlineBytes(volume, extent));
+            } catch (LostContent e) {
+                return Optional.empty();
+            }
         }
         return Optional.of(value);
     }

@@ -47,7 +47,7 @@ public final class ValuePages {
         for (Extent extent : view.locate(volume, entry).getExtentsList()) {
             Optional<ByteString> part = extent.getHole()
                     ? Optional.of(ByteString.copyFrom(new byte[extent.getLength()]))
-                    : extent.getInline() ? view.inline(volume, extent) : Optional.empty();
+                    : extent.getInline() ? view.inlineIfReadable(volume, extent) : Optional.empty();
             if (part.isEmpty()) {
                 return part;
             }

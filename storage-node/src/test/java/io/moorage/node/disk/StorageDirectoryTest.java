@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.moorage.node.raft.recovery.SupersededGroups;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -61,10 +62,25 @@ class StorageDirectoryTest {
     }
 
     @Test
+    void identitySurvivesDamageToEitherOfItsFiles() throws Exception {
+        StorageDirectory first = StorageDirectory.open(directory, "n");
+        first.close();
+        for (String name : List.of("node.json", "node.json.copy", "node.json")) {
+            Path file = directory.resolve(name);
+            String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+            Files.writeString(file, text.replace(first.identity().incarnation(), "0"), StandardCharsets.ISO_8859_1);
+            try (StorageDirectory again = StorageDirectory.open(directory, "n")) {
+                assertThat(again.identity()).isEqualTo(first.identity());
+            }
+        }
+    }
+
+    @Test
     void foreignDirectoriesAndVersionsAreRefused() throws Exception {
         StorageDirectory.open(directory.resolve("a"), "n").close();
         assertThatThrownBy(() -> StorageDirectory.open(directory.resolve("a"), "m"))
                 .hasMessageContaining("belongs to node 'n'");
+        Files.delete(directory.resolve("a/node.json.copy"));
         Path file = directory.resolve("a/node.json");
         Files.writeString(
                 file, Files.readString(file).replaceFirst("\"formatVersion\" : \\d+", "\"formatVersion\" : 9"));

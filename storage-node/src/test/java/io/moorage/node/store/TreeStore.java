@@ -52,7 +52,7 @@ final class TreeStore {
     long hash;
 
     private final MemoryKeyValueStore restarted;
-    private final List<ByteString> uploaded = new ArrayList<>();
+    final List<ByteString> uploaded = new ArrayList<>();
     private final int pageFanOut;
     private GroupStore twin;
 

@@ -221,7 +221,15 @@ final class GroupStateMachine extends BaseStateMachine {
         if (!replica.canApply()) {
             return;
         }
-        replica.advance(term, index);
+        try {
+            replica.advance(term, index);
+        } catch (RuntimeException e) {
+            replica.halt("log entry " + index + " cannot be applied: " + Reasons.of(e), e);
+            if (isClosing()) {
+                return;
+            }
+            throw e;
+        }
         updateLastAppliedTermIndex(term, index);
         flusher.applied(getLastAppliedTermIndex(), 0);
         replay.applied(index);

@@ -1,6 +1,7 @@
 package io.moorage.node.raft.group;
 
 import com.google.protobuf.ByteString;
+import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.store.GroupStore;
@@ -68,7 +69,7 @@ public record ReplicaStatus(boolean isLeader, String leader, List<Member> member
         }
         replica.keys().ifPresent(status::setKeys);
         setState(status, division, replica, members);
-        if (!info.isAlive() || !replica.failure().isEmpty()) {
+        if (!info.isAlive() || replica.hasFailed()) {
             // The log is closed and cannot be read.
             status.setRole(Role.ROLE_FOLLOWER);
             return new ReplicaStatus(false, leader, members, status.build());
@@ -146,6 +147,10 @@ public record ReplicaStatus(boolean isLeader, String leader, List<Member> member
                     .setClosed(reading.view().isClosed())
                     .setStoreFormat(replica.store().format())
                     .addAllPredecessors(superseded);
+        } catch (StoreIoException e) {
+            // The other replicas of the node are still described.
+            replica.stateDamage().note(e);
+            status.setState(ReplicaState.REPLICA_STATE_FAILED).setReason("its state cannot be read: " + e.getMessage());
         }
     }
 

@@ -15,6 +15,7 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
 import org.apache.ratis.util.SizeInBytes;
 import org.jspecify.annotations.NullMarked;
 
@@ -67,7 +68,21 @@ public final class LogDirectory {
         DurableFiles.write(log.resolve("current").resolve(CONFIGURATION), entry.toByteArray());
     }
 
-    /** Returns the latest membership that was committed here, or else the first one; empty for a replica that has yet to join. */
+    /** Writes the members of a group's only copy again, unless they are right. The file has no checksum. */
+    static void mendOnlyMember(Path log, Member self) throws IOException {
+        List<Member> stored = readMembers(log);
+        if (stored.isEmpty()
+                || (stored.size() == 1 && !stored.get(0).getNodeId().equals(self.getNodeId()))) {
+            writeMembers(log, BEFORE_THE_LOG, List.of(self));
+        }
+    }
+
+    static boolean hasDamagedMembers(Path log) throws IOException {
+        return Files.exists(log.resolve("current").resolve(CONFIGURATION))
+                && readMembers(log).isEmpty();
+    }
+
+    /** Returns the latest membership that was committed here, or else the first one; empty if the replica has yet to join, or it is damaged. */
     public static List<Member> readMembers(Path log) throws IOException {
         Path file = log.resolve("current").resolve(CONFIGURATION);
         List<Member> members = new ArrayList<>();
@@ -82,6 +97,8 @@ public final class LogDirectory {
                                 .setClientAddress(peer.getClientAddress())
                                 .setPriority(peer.getPriority())
                                 .build())));
+            } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+                return List.of();
             }
         }
         return members;

@@ -119,6 +119,33 @@ final class LogFiles {
         return "";
     }
 
+    /** Moves all segments into a directory, the oldest first. */
+    void moveTo(Path aside) throws IOException {
+        for (Segment segment : segments) {
+            DurableFiles.move(segment.file(), aside.resolve(segment.file().getFileName()));
+        }
+    }
+
+    /** Whether the log was never purged. */
+    boolean beginsAtZero() {
+        return !segments.isEmpty() && segments.get(0).first() == 0;
+    }
+
+    /** Index of the last entry that a state reaches with the undamaged entries that continue it. */
+    long reach(long appliedIndex) {
+        return chain(appliedIndex).stream().mapToLong(Segment::last).reduce(appliedIndex, Math::max);
+    }
+
+    /** Visits all valid entries, also those after damage. Returns whether the log ends as a running node leaves it. */
+    boolean scan(SegmentScan.Visitor visitor) throws IOException {
+        boolean hasEnd = false;
+        for (Segment segment : segments) {
+            hasEnd = (SegmentScan.read(segment.file(), segment.first(), visitor) || segment.isTornTail())
+                    && segment.isOpen();
+        }
+        return hasEnd;
+    }
+
     /** Returns the consecutive segments that continue the state; none if they end before it. */
     private List<Segment> chain(long appliedIndex) {
         List<Segment> chain = new ArrayList<>();

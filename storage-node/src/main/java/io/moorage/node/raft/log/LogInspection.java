@@ -3,9 +3,12 @@ package io.moorage.node.raft.log;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.replica.ReplicaData;
+import io.moorage.node.replica.StateDamage;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SystemFiles;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -32,7 +35,8 @@ import org.slf4j.LoggerFactory;
  *   <li>A replica with a <b>damaged, missing or older</b> part ({@link ReplicaFiles}) lacks entries that this member has acknowledged. Its
  *       log is quarantined: renamed to {@code {group}.damaged}. The node starts without this replica, which has to be rebuilt as after
  *       the loss of a disk.
- *   <li>If that replica is its group's <b>only copy</b>, nothing can rebuild it. It stays closed and unchanged until its files are
+ *   <li>If that replica is its group's <b>only copy</b>, nothing can rebuild it. {@link OnlyCopySalvage} saves what is left. If that
+ *       would lose files whose names are unknown, the replica stays closed and unchanged until its files are
  *       restored, or the owner creates the file {@code accept-loss}, which holds for one start. That includes missing extent files, which other
  *       replicas just download.
  * </ul>
@@ -191,25 +195,56 @@ public final class LogInspection {
 
     private Optional<Problem> inspect(UUID group, ReplicaData data) throws IOException {
         boolean isAccepted = accepted.remove(group);
+        if (isAlone
+                || LogFloors.read(directory, group)
+                        .filter(LogFloors.Floor::isOnlyCopy)
+                        .isPresent()) {
+            LogDirectory.mendOnlyMember(logs.resolve(group.toString()), self);
+        }
         boolean isOnlyCopy = isOnlyCopy(group);
+        if (!isOnlyCopy) {
+            data.avoidDamage();
+        }
         ReplicaFiles files = new ReplicaFiles(directory, group, data);
         long recordedEnd = readEnd(group);
         String reason = files.findProblem(recordedEnd, isOnlyCopy);
-        if (reason.isEmpty()) {
-            String lostExtents = isOnlyCopy && !isAccepted ? data.findLostExtents(recordedEnd >= 0) : "";
-            if (!lostExtents.isEmpty()) {
-                return Optional.of(ofOnlyCopy(lostExtents));
-            }
-            files.tidy();
-        } else if (isOnlyCopy && isAccepted) {
-            LOG.warn("group {}: {}; the loss was accepted with {}", group, reason, acceptLoss);
-            data.close();
-            files.salvage(self);
-        } else {
-            return Optional.of(isOnlyCopy ? ofOnlyCopy(reason) : new Problem(reason, false));
+        if (!isOnlyCopy && !reason.isEmpty()) {
+            return Optional.of(new Problem(reason, false));
         }
+        if (isOnlyCopy && (!reason.isEmpty() || data.damage().isAtLeast(StateDamage.Level.RECORDS))) {
+            String found = reason.isEmpty() ? "its state is damaged" : reason;
+            LOG.warn("group {}: {}; salvaging its only copy", group, found);
+            Optional<Problem> problem =
+                    salvage(new OnlyCopySalvage(directory, group, data, self, isAccepted), files, recordedEnd, found);
+            if (problem.isPresent() && (!reason.isEmpty() || data.damage().isAtLeast(StateDamage.Level.FATAL))) {
+                return problem;
+            }
+            problem.ifPresent(obstacle -> data.damage().postpone(obstacle.reason()));
+            files = new ReplicaFiles(directory, group, data);
+        }
+        String lostExtents = isOnlyCopy && !isAccepted ? data.findLostExtents(recordedEnd >= 0) : "";
+        if (!lostExtents.isEmpty()) {
+            return Optional.of(ofOnlyCopy(lostExtents));
+        }
+        files.tidy();
         forgetEnd(logs, group);
         return Optional.empty();
+    }
+
+    /** A failure concerns only this group, and leaves its files as they were. */
+    private Optional<Problem> salvage(OnlyCopySalvage salvage, ReplicaFiles files, long recordedEnd, String reason) {
+        try {
+            String loss = salvage.run(files, recordedEnd);
+            return loss.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of(ofOnlyCopy(reason + "; a salvage would lose " + loss));
+        } catch (IOException | RuntimeException e) {
+            LOG.debug("a salvage has failed", e);
+            return Optional.of(new Problem(
+                    reason + ", and its salvage has failed: " + Reasons.of(e)
+                            + "; restart the node when the cause is fixed",
+                    true));
+        }
     }
 
     private boolean isOnlyCopy(UUID group) throws IOException {
@@ -270,7 +305,7 @@ public final class LogInspection {
         if (!Files.exists(file)) {
             return -1;
         }
-        String text = Files.readString(file);
+        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
         return text.matches("\\d{1,18}") ? Long.parseLong(text) : -1;
     }
 

@@ -3,6 +3,7 @@ package io.moorage.node.raft.log;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.log.LogFloors.Floor;
+import io.moorage.node.replica.Replica;
 import io.moorage.node.replica.ReplicaData;
 import io.moorage.node.replica.StateDirectory;
 import io.moorage.protocol.v1.Member;
@@ -31,7 +32,7 @@ final class ReplicaFiles {
     private final Path termFile;
 
     private final LogFiles segments;
-    private final StateDirectory stateDirectory;
+
     private final StateDirectory.Stored state;
     private final boolean hasDataDirectory;
 
@@ -42,7 +43,7 @@ final class ReplicaFiles {
         this.termFile = log.resolve("current").resolve("raft-meta");
         this.segments = new LogFiles(log);
         this.hasDataDirectory = Files.isDirectory(directory.group(group));
-        this.stateDirectory = data.stateDirectory();
+
         this.state = data.inspectState();
     }
 
@@ -69,6 +70,14 @@ final class ReplicaFiles {
         if (!Files.exists(termFile) && (!segments.isEmpty() || state.index() >= 0)) {
             return termFile + " is missing";
         }
+        if (Files.exists(termFile)
+                && !TERM.matcher(Files.readString(termFile, StandardCharsets.ISO_8859_1))
+                        .find()) {
+            return termFile + " is damaged";
+        }
+        if (LogDirectory.hasDamagedMembers(log)) {
+            return "the list of members in " + log + " is damaged";
+        }
         if (isOnlyCopy && storedTerm() < segments.lastTerm()) {
             return termFile + " is older than the log";
         }
@@ -94,6 +103,18 @@ final class ReplicaFiles {
         return term.find() ? Long.parseLong(term.group(1)) : 0;
     }
 
+    LogFiles segments() {
+        return segments;
+    }
+
+    StateDirectory.Stored state() {
+        return state;
+    }
+
+    boolean hasDataDirectory() {
+        return hasDataDirectory;
+    }
+
     /** See {@link LogFiles#tidy}. */
     void tidy() throws IOException {
         if (state.isCopy()) {
@@ -105,16 +126,17 @@ final class ReplicaFiles {
 
     /**
      * Makes a group's only replica usable with what is left of it. Deletes no file that has data: those that do not fit go to
-     * {@code lost/}. Can be repeated after a crash.
+     * {@code aside}. Can be repeated after a crash.
      */
-    void salvage(Member self) throws IOException {
-        Path lost = Files.createDirectories(directory.root().resolve("lost"));
-        Path aside = Files.createTempDirectory(lost, group + "-");
+    void salvage(Member self, Path aside) throws IOException {
         long term = Math.max(storedTerm(), Math.max(state.term(), segments.lastTerm()));
         DurableFiles.write(termFile, "term=" + term + "\nvotedFor=\n");
         Files.createDirectories(directory.group(group));
-        if (!state.damage().isEmpty()) {
-            stateDirectory.moveTo(aside);
+
+        Path extents = directory.group(group).resolve(Replica.EXTENTS);
+        if (segments.reach(state.index()) < 0 && Files.exists(extents)) {
+            // An empty state would free them all.
+            DurableFiles.move(extents, aside.resolve(Replica.EXTENTS));
         }
         long end = segments.salvage(state.index(), aside);
         // As in a recovery: the stored membership may be missing, or be that of a lost entry.

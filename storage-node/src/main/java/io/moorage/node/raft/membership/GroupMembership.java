@@ -12,6 +12,7 @@ import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.raft.ratis.ReplayGuard;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.replica.ReplicaResources;
+import io.moorage.node.replica.StateDamage;
 import io.moorage.node.replica.StateDirectory;
 import io.moorage.node.rpc.CallException;
 import io.moorage.protocol.GroupId;
@@ -232,7 +233,13 @@ public final class GroupMembership {
             LOG.error("group {}: the state of this replica is damaged, and will be rebuilt: {}", group, reason);
             stopped.stopDamaged(group, reason);
         } else {
-            groups.replica(group).stateDamage().set(true);
+            groups.replica(group)
+                    .stateDamage()
+                    .raise(
+                            groups.status(group).members().size() == 1
+                                    ? StateDamage.Level.RECORDS
+                                    : StateDamage.Level.CONTENTS);
+            groups.replica(group).stateDamage().strand();
         }
     }
 
@@ -310,6 +317,17 @@ public final class GroupMembership {
                         + remaining + " is a member yet that could become the leader"));
         transferLeadership(group, Optional.of(next), TRANSFER_TIMEOUT_MS);
         throw CallException.notLeader(next, true);
+    }
+
+    /** Transfers the leadership to the most advanced member that answers, if there is one, and makes that the preferred leader. */
+    public void handOver(UUID group) throws IOException {
+        Optional<String> next = groups.status(group).info().getFollowersList().stream()
+                .filter(follower -> !follower.getSilent())
+                .max(Comparator.comparingLong(FollowerProgress::getMatchIndex))
+                .map(FollowerProgress::getNodeId);
+        if (next.isPresent()) {
+            transferLeadership(group, next, TRANSFER_TIMEOUT_MS);
+        }
     }
 
     /** @param to empty: Ratis chooses a member */

@@ -51,7 +51,7 @@ public final class StoppedReplicas {
         OUT_OF_SPACE,
         /** Opens again when it has its data keys. */
         LOCKED,
-        /** Its files are being rewritten with another key. */
+        /** Its files are being rewritten with another key, or salvaged. */
         REWRITING,
         /** Lacks data that it has acknowledged, so it must not open again. */
         DAMAGED
@@ -162,9 +162,23 @@ public final class StoppedReplicas {
 
     /** Checks the log of a suspended replica as a start of the node does, and opens it. */
     synchronized void resume(UUID group) {
-        if (!is(group, Cause.LOCKED) && !is(group, Cause.REWRITING)) {
-            return;
+        if (is(group, Cause.LOCKED) || is(group, Cause.REWRITING)) {
+            inspectAndOpen(group);
         }
+    }
+
+    /** Stops a replica with a damaged state, and opens it as a start does, which salvages an only copy. Blocks that long, but not the changes of other replicas. */
+    public void salvage(UUID group) throws IOException {
+        synchronized (this) {
+            if (!groups.contains(group)) {
+                return;
+            }
+            suspend(group, Cause.REWRITING, "its state is damaged, and is being salvaged");
+        }
+        inspectAndOpen(group);
+    }
+
+    private void inspectAndOpen(UUID group) {
         try {
             Optional<LogInspection.Problem> problem = inspection.inspect(group);
             if (problem.isEmpty()) {

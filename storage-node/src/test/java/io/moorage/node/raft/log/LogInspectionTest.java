@@ -81,13 +81,12 @@ class LogInspectionTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvSource({
-        "open segment missing, 0-4, -1, 9, entries 5 to 9 are missing, log_0-4",
+        "open segment missing, 0-4, -1, 9, entries 5 to 9 are missing, ''",
         "all segments missing, '', -1, 9, entries 0 to 9 are missing, ''",
-        "gap, 0-4 8+9, -1, -1, entries 5 to 7 are missing, log_0-4",
+        "gap, 0-4 8+9, -1, -1, entries 5 to 7 are missing, ''",
         "state missing, 5+9, -1, -1, 'the state, which is missing', ''",
         "state older than the log, 5+9, 2, -1, entries 3 to 4 are missing, ''",
         "log older than the state, 0+4, 9, -1, entries 5 to 9 are missing, ''",
-        "two copies mixed, 0+2 0-4 5+9, -1, 9, mixes files, log_0-4 log_5-9",
     })
     void anIncompleteOnlyCopyIsKeptUntilTheLossIsAccepted(
             String name, String segments, long applied, long floor, String reason, String left) throws IOException {
@@ -102,7 +101,7 @@ class LogInspectionTest {
 
     @ParameterizedTest
     @CsvSource({"CURRENT", "MANIFEST-", ".sst"})
-    void stateThatLacksAFileIsReplayedOnceThatIsAccepted(String part) throws IOException {
+    void stateThatLacksAFileIsReplayedFromACompleteLog(String part) throws IOException {
         create(List.of(SELF), "0+9", 9, 9);
         for (Path file : LogInspection.list(state)) {
             if (file.getFileName().toString().contains(part)) {
@@ -110,14 +109,53 @@ class LogInspectionTest {
             }
         }
 
-        assertRefused(part);
-        acceptLoss();
-        assertThat(state).doesNotExist();
-        assertThat(segmentNames()).isEqualTo("log_0-9");
+        assertSalvagedUpTo(9);
+        assertThat(segmentNames()).isEqualTo("log_inprogress_0");
     }
 
     @ParameterizedTest
-    @CsvSource({"raft/%s", "raft/%s/current/raft-meta", "groups/%s"})
+    @CsvSource({"log_0-4", "log_inprogress_5", "raft-meta", "raft-meta.conf"})
+    void damageThatCostsNothingNeedsNoConsent(String name) throws IOException {
+        create(List.of(SELF), "0-4 5+9", 7, 9);
+        flip(name, name.startsWith("log_") ? 20 : 0);
+
+        assertSalvagedUpTo(name.equals("log_inprogress_5") ? 9 : 7);
+        assertThat(LogDirectory.readMembers(log)).containsExactly(SELF);
+    }
+
+    @Test
+    void twoMixedCopiesWithAllEntriesAreSortedOut() throws IOException {
+        create(List.of(SELF), "0+2 0-4 5+9", -1, 9);
+
+        assertSalvagedUpTo(-1);
+        assertThat(segmentNames()).isEqualTo("log_0-4 log_5-9");
+    }
+
+    @Test
+    void entriesAfterALostOneAreKept() throws IOException {
+        create(List.of(SELF), "5+9", 4, 9);
+        flip("log_inprogress_5", 20);
+
+        assertRefused("changes from log entry 6 on");
+        acceptLoss();
+        assertSalvagedUpTo(9);
+    }
+
+    private void flip(String name, int at) throws IOException {
+        Path file = log.resolve("current").resolve(name);
+        byte[] bytes = Files.readAllBytes(file);
+        bytes[at] ^= (byte) 0xff;
+        Files.write(file, bytes);
+    }
+
+    private void assertSalvagedUpTo(long index) throws IOException {
+        assertThat(start()).isEmpty();
+        assertThat(start()).isEmpty();
+        assertThat(data.inspectState().index()).isEqualTo(index);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"raft/%s", "groups/%s"})
     void missingPartOfAnOnlyCopyIsNamed(String part) throws IOException {
         create(List.of(SELF), "0+9", -1, 9);
         Path missing = directory.root().resolve(part.formatted(GROUP));

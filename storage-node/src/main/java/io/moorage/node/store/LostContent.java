@@ -1,0 +1,64 @@
+package io.moorage.node.store;
+
+import io.moorage.node.kv.KeyValueStore.StoreIoException;
+import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.Crc32c;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.EntryKind;
+import io.moorage.protocol.v1.Extent;
+import java.util.Arrays;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Thrown when the bytes of an inline extent cannot be read. A salvage stores a marker in the place of such bytes. The entry keeps its
+ * name and its references, so it is listed, copied, replaced and deleted like any other; only a read of its bytes fails.
+ */
+@NullMarked
+public final class LostContent extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    static final byte[] MARKER = Keys.utf8("\0lost");
+    private static final int MARKER_CRC = Crc32c.of(MARKER);
+
+    /** The cause is null for a marker, which all replicas have. */
+    LostContent(@Nullable StoreIoException cause) {
+        super(
+                "the file's content is lost to damage on the disk; restore the file from a backup, or delete it"
+                        + (cause == null ? "" : " (" + cause.getMessage() + ")"),
+                cause);
+    }
+
+    /** A file that has the marker's bytes also has its checksum. */
+    static boolean isMarker(byte[] stored, Extent extent) {
+        return extent.getCrc32C() != MARKER_CRC && Arrays.equals(stored, MARKER);
+    }
+
+    /** Returns an extent for a marker. The last version of a log entry and the last ids of that version are practically never in use. */
+    static Extent extent(GroupStore.Position position, int number) {
+        return Extent.newBuilder()
+                .setInline(true)
+                .setNotInFeed(true)
+                .setIdHigh(position.version())
+                .setIdLow(StoreLimits.INLINE_IDS - 1L - number)
+                .setLength(MARKER.length)
+                .setStoredLength(MARKER.length)
+                .setCrc32C(~MARKER_CRC)
+                .build();
+    }
+
+    /** Returns an entry whose whole content is a marker. */
+    static Entry in(Entry.Builder entry, Extent marker) {
+        if (entry.hasPosix()) {
+            entry.getPosixBuilder().clearLinks();
+        }
+        return entry.setKind(EntryKind.ENTRY_KIND_FILE)
+                .clearDigests()
+                .clearAttributes()
+                .clearExtents()
+                .addExtents(marker)
+                .setSize(marker.getLength())
+                .build();
+    }
+}

@@ -1,0 +1,215 @@
+package io.moorage.node.store;
+
+import com.google.common.primitives.Longs;
+import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueStore;
+import io.moorage.node.store.record.Invariant;
+import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.v1.Change;
+import io.moorage.protocol.v1.ChangeKind;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.EntryKind;
+import io.moorage.protocol.v1.VersioningState;
+import io.moorage.protocol.v1.Volume;
+import io.moorage.protocol.v1.VolumeUsage;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The part of a {@link StateRepair} that decides about one volume's entries in the ranges of lost records.
+ *
+ * <p>The change feed is the witness. A doubtful entry is kept only if the feed shows that its key has not changed since. A key that may
+ * exist without a readable record becomes a file with {@link LostContent}. The volume's counters then tell whether all names are known.
+ */
+@NullMarked
+final class NameRepair {
+    /** Holds the last change of each key. */
+    private static final Family NOTES = Family.PINS;
+
+    private static final Set<ChangeKind> DELETIONS = EnumSet.of(
+            ChangeKind.CHANGE_KIND_DELETED, ChangeKind.CHANGE_KIND_EXPIRED, ChangeKind.CHANGE_KIND_RENAMED_FROM);
+
+    private final KeyValueStore store;
+    private final Remains remains;
+    private final KeyValueStore doubtful;
+    private final Volume volume;
+    private final long id;
+    private final GroupStore.Position position;
+    /** The feed has all changes after this version. */
+    private final long horizon;
+    /** No change of an entry up to this version is lost. */
+    private long safeVersion;
+
+    private boolean hasGuessed;
+
+    NameRepair(KeyValueStore store, Remains remains, Volume volume, GroupStore.Position position) {
+        this.store = store;
+        this.remains = remains;
+        this.doubtful = remains.doubtful();
+        this.volume = volume;
+        this.id = volume.getId();
+        this.position = position;
+        this.horizon = remains.isHit(Family.CHANGES, id) || LargeRestore.isWriting(volume.getRestore())
+                ? Long.MAX_VALUE
+                : volume.getFeed().getHorizon();
+    }
+
+    /** Returns the families in which records are lost whose names are unknown. */
+    List<Family> run() {
+        List<Family> incomplete = new ArrayList<>();
+        VolumeUsage usage = volume.getUsage();
+        if (horizon != Long.MAX_VALUE && (remains.isHit(Family.HEAD, id) || remains.isHit(Family.VERSIONS, id))) {
+            forEach(store, Family.CHANGES, this::noteChange);
+        }
+        if (remains.isHit(Family.HEAD, id)) {
+            repairCurrent();
+            if (hasGuessed
+                    || volume.hasCopying()
+                    || count(Family.HEAD) != usage.getEntries() + usage.getHiddenEntries()) {
+                incomplete.add(Family.HEAD);
+            }
+        }
+        if (remains.isHit(Family.VERSIONS, id)) {
+            repairVersions();
+            if (count(Family.VERSIONS) != usage.getKeptVersions()) {
+                incomplete.add(Family.VERSIONS);
+            }
+        }
+        if (remains.isHit(Family.HISTORY, id) && count(Family.HISTORY) != usage.getHistoryEntries()) {
+            // These records never change, and no retained state sees one that a sweep has deleted.
+            forEachDoubtful(Family.HISTORY, (key, value) -> store.put(Family.HISTORY, key, value));
+            incomplete.add(Family.HISTORY);
+        }
+        if (remains.isHit(Family.PINS, id)) {
+            incomplete.add(Family.PINS);
+        }
+        return incomplete;
+    }
+
+    private void noteChange(byte[] record, byte[] value) {
+        Change change = parseChange(value).toBuilder()
+                .setVersion(Keys.versionOfChange(record))
+                .build();
+        byte[] key = change.getKeyBytes().toByteArray();
+        if (change.getKind() != ChangeKind.CHANGE_KIND_VERSION_REMOVED) {
+            doubtful.put(NOTES, Keys.entry(id, key), change.toByteArray());
+        }
+        if (change.hasRemovedVersion()) {
+            doubtful.delete(Family.VERSIONS, Keys.version(id, key, change.getRemovedVersion()));
+        }
+    }
+
+    private void repairCurrent() {
+        if (remains.areLostNewer(Family.HEAD)) {
+            forEachDoubtful(
+                    Family.HEAD,
+                    (key, value) -> safeVersion =
+                            Math.max(safeVersion, CurrentEntries.currentSince(ApplyContext.parseEntry(value))));
+        }
+        forEachDoubtful(Family.HEAD, (key, value) -> {
+            if (Arrays.compareUnsigned(key, Keys.visibleFrom(id)) < 0) {
+                // The feed does not follow hidden entries. A clone's note that it has taken a key is never revoked.
+                if (volume.hasCopying() && !StateRepair.isEntry(Family.HEAD, key)) {
+                    store.put(Family.HEAD, key, value);
+                }
+                return;
+            }
+            long known = Math.max(safeVersion, CurrentEntries.currentSince(ApplyContext.parseEntry(value)));
+            byte[] noted = doubtful.get(NOTES, key);
+            if (noted != null) {
+                Change last = parseChange(noted);
+                if (last.getVersion() <= known && !DELETIONS.contains(last.getKind())) {
+                    store.put(Family.HEAD, key, value);
+                }
+            } else if (horizon <= known) {
+                store.put(Family.HEAD, key, value);
+            } else {
+                hasGuessed = true;
+                putLost(
+                        key,
+                        Change.newBuilder()
+                                .setVersion(position.version())
+                                .setTimeMs(position.timeMs())
+                                .setEntryKind(ApplyContext.parseEntry(value).getKind())
+                                .build());
+            }
+        });
+        forEach(doubtful, NOTES, (key, value) -> {
+            Change last = parseChange(value);
+            if (!DELETIONS.contains(last.getKind()) && isUnknown(Family.HEAD, key)) {
+                putLost(key, last);
+            }
+        });
+    }
+
+    private void putLost(byte[] key, Change change) {
+        Entry.Builder entry = Entry.newBuilder()
+                .setKind(change.getEntryKind())
+                .setVersion(change.getVersion())
+                .setCreatedAtMs(change.getTimeMs())
+                .setModifiedAtMs(change.getTimeMs())
+                .setLeaseId(change.getLeaseId())
+                .setVersioned(volume.getSpec().getVersioning() == VersioningState.VERSIONING_STATE_ENABLED);
+        store.put(
+                Family.HEAD,
+                key,
+                (entry.getKind() == EntryKind.ENTRY_KIND_DIRECTORY
+                                ? entry.build()
+                                : LostContent.in(entry, LostContent.extent(position, 0)))
+                        .toByteArray());
+    }
+
+    private void repairVersions() {
+        forEachDoubtful(Family.VERSIONS, (key, value) -> {
+            long version = Keys.versionOf(key);
+            byte[] current = store.get(Family.HEAD, Keys.entryOfVersion(key));
+            if (version > horizon
+                    && ApplyContext.parseEntry(value).getVersioned()
+                    && (current == null || ApplyContext.parseEntry(current).getVersion() > version)) {
+                store.put(Family.VERSIONS, key, value);
+            }
+        });
+        forEach(store, Family.VERSIONS, (record, value) -> {
+            byte[] key = Keys.keyBytesOfEntry(Keys.entryOfVersion(record));
+            if (Keys.versionOf(record) == 0) {
+                if (store.get(Family.VERSIONS, Keys.version(id, key, Longs.fromByteArray(value))) == null) {
+                    store.delete(Family.VERSIONS, record);
+                }
+            } else if (!ApplyContext.parseEntry(value).getVersioned()) {
+                store.put(Family.VERSIONS, Keys.nullVersion(id, key), Longs.toByteArray(Keys.versionOf(record)));
+            }
+        });
+    }
+
+    /** An outdated page of an encrypted store may have keys for which another page answers now. */
+    private void forEachDoubtful(Family family, BiConsumer<byte[], byte[]> visitor) {
+        forEach(doubtful, family, (key, value) -> {
+            if (isUnknown(family, key)) {
+                visitor.accept(key, value);
+            }
+        });
+    }
+
+    private boolean isUnknown(Family family, byte[] key) {
+        return remains.isHit(family, key, Arrays.copyOf(key, key.length + 1)) && store.get(family, key) == null;
+    }
+
+    private long count(Family family) {
+        long[] count = {0};
+        forEach(store, family, (key, value) -> count[0] += StateRepair.isEntry(family, key) ? 1 : 0);
+        return count[0];
+    }
+
+    private void forEach(KeyValueStore records, Family family, BiConsumer<byte[], byte[]> visitor) {
+        records.forEach(family, Keys.from(id), Keys.to(id), visitor);
+    }
+
+    private static Change parseChange(byte[] value) {
+        return Invariant.parse("a change", Change.parser(), value);
+    }
+}
