@@ -384,6 +384,7 @@ public final class ExtentCalls {
         while (true) {
             ListExtentsResponse page = list(group, volume, after, SHARD_PAGE, minVersion);
             all.setNowMs(Math.min(all.getNowMs(), page.getNowMs()));
+            all.setHasLostRecords(all.getHasLostRecords() || page.getHasLostRecords());
             for (StoredExtent extent : page.getExtentsList()) {
                 after = extent.getExtent();
                 if (ColdObjects.shard(after, depth) != shard) {

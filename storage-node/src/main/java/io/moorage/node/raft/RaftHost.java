@@ -35,6 +35,7 @@ import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.PreVoteRequest;
 import io.moorage.protocol.v1.ReadLogRequest;
 import io.moorage.protocol.v1.ReadLogResponse;
@@ -58,6 +59,7 @@ import java.util.concurrent.TimeoutException;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.statemachine.SnapshotInfo;
@@ -354,8 +356,14 @@ public final class RaftHost implements AutoCloseable {
 
     /** Completes when this node's leader lease was valid at some moment after the call. Fails with NOT_LEADER or UNAVAILABLE. */
     public CompletableFuture<Void> confirmLease(UUID group) {
+        DivisionInfo info = groups.division(group).getInfo();
+        if (!info.isLeaderReady() && isOnlyMember(group)) {
+            // Ratis confirms the lease of a sole member at once, also while its state still lacks acknowledged writes.
+            return CompletableFuture.failedFuture(CallException.refused(
+                    ErrorCode.ERROR_CODE_UNAVAILABLE, "group " + group + " is replaying its log; try again"));
+        }
         // A node without a network has no peers that could replace it.
-        return isInProcess && groups.division(group).getInfo().isLeaderReady()
+        return isInProcess && info.isLeaderReady()
                 ? CompletableFuture.completedFuture(null)
                 : client.confirmLease(group);
     }
