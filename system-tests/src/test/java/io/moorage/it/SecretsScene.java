@@ -140,7 +140,7 @@ final class SecretsScene implements AutoCloseable {
             RuleScene.store(volume)
                     .copy(
                             source,
-                            directory + "empty",
+                            directory + "without-content",
                             Precondition.getDefaultInstance(),
                             Precondition.getDefaultInstance(),
                             null,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.replication.RoleChanges;
 import io.moorage.it.s3.S3Clients;
 import io.moorage.protocol.v1.Entry;
@@ -12,15 +13,22 @@ import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.StandbyRequest;
 import io.moorage.protocol.v1.StandbyResponse;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
@@ -70,6 +78,41 @@ class WaysOutDetailsTest {
                             .orElseThrow())
                     .contains("deleted");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/changes/%s?since=,true", "/changes/%s?since=,false", "/log/%s/commands?since=,true"})
+    void openWatchEndsWithTheRightsOfItsUser(String route, boolean keepsUser) throws Exception {
+        HttpRequest watch = new RestClient(S3Fixture.api().toString(), TestUsers.basic(scene.key))
+                .request(route.formatted(scene.volume) + scene.snapshotVersion)
+                .header("Accept", "text/event-stream")
+                .build();
+        try (InputStream events = RestClient.HTTP
+                .send(watch, HttpResponse.BodyHandlers.ofInputStream())
+                .body()) {
+            if (keepsUser) {
+                S3Fixture.users().add(scene.user, ClusterRole.NONE, List.of(), List.of());
+            } else {
+                S3Fixture.users().delete(scene.user);
+            }
+            RestClient.assertStatus(scene.admin.send("PUT", scene.path + "/files/afterwards", "x"), 201);
+            ByteArrayOutputStream seen = new ByteArrayOutputStream();
+            assertThatThrownBy(() -> events.transferTo(seen)).isInstanceOf(IOException.class);
+            assertThat(seen.toString(StandardCharsets.UTF_8)).doesNotContain("afterwards");
+        }
+    }
+
+    @Test
+    void checksumsNeedTheRightToRead() throws Exception {
+        String digest = "LXEWQrcmsEQBYnyp+6wy9chTD7GQPMTbAiWHF5IaSIE=";
+        must(scene.s3("PUT", "/c/k", "x", "x-amz-checksum-sha256", digest));
+        scene.admin.send("PUT", scene.path + "/files/c/l", "x", "Content-Digest", "sha-256=:" + digest + ":");
+        Callable<List<String>> answers = () -> List.of(
+                scene.s3("GET", "/c/k?attributes", "", "x-amz-object-attributes", "Checksum"),
+                must(scene.get(scene.path + "/files/c/")));
+        assertThat(answers.call()).allMatch(answer -> answer.contains(digest));
+        deny("GetObject", "/c/*", "");
+        assertThat(answers.call()).noneMatch(answer -> answer.contains(digest));
     }
 
     @Test

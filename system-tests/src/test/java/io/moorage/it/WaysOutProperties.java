@@ -29,7 +29,7 @@ class WaysOutProperties {
     private static final String SILENT = """
             GET /, GET /openapi, GET /version, GET /storage/(metrics|health|health/live|health/ready|jobs|whoami|traffic|cluster|volumes),
             (GET|PUT|PATCH) /storage/config, [A-Z]+ /storage/(nodes|groups|users|notification-targets)(/.*)?, POST /storage/snapshot,
-            (GET|PUT|PATCH|DELETE) ~, (GET|DELETE) ~/resource, GET ~/protection, (PUT|DELETE) ~/files(/.)?, POST ~/(batch|check-contents),
+            (GET|PUT|PATCH|DELETE) ~, (GET|DELETE) ~/resource, GET ~/protection, PUT ~/files/., DELETE ~/files, POST ~/(batch|check-contents),
             GET ~/mounts, DELETE ~/mounts/.lease., (GET|POST|DELETE) ~/snapshots(/.name.)?, POST /leases/.volume., GET /is_leader,
             GET /log/.volume.(/commands/.index./commit)?, [A-Z]+ /changes/.volume./cursors(/.name.)?,
             (GET|DELETE) /changes/.volume./webhooks(/.name.)?, S3 GET /, S3 (PUT|DELETE|HEAD|POST) /.bucket.([?]delete)?,

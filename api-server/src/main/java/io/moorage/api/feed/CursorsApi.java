@@ -57,11 +57,7 @@ public final class CursorsApi {
         exchange.json(
                 200,
                 new Items<>(records.all(prefix).entrySet().stream()
-                        .filter(cursor -> exchange.authorizer()
-                                .allows(
-                                        Permission.READ,
-                                        Scope.below(
-                                                volume.name(), cursor.getValue().prefix())))
+                        .filter(cursor -> maySee(exchange, cursor.getValue()))
                         .map(cursor -> json(cursor.getKey().substring(prefix.length()), cursor.getValue()))
                         .toList()));
     }
@@ -70,6 +66,7 @@ public final class CursorsApi {
         CursorInfo.Request body = exchange.body(CursorInfo.Request.class);
         String prefix = body.prefix() == null ? "" : body.prefix();
         VolumeRef volume = volumes.find(exchange, exchange.pathParam("volume"), prefix);
+        exchange.authorizer().check(Permission.LIST, Scope.below(volume.name(), prefix));
         Optional<Position> position = ChangeJson.since(
                 body.since() == null ? "now" : body.since(), volumes.volumes().keys(volume.name()));
         if (prefix.getBytes(StandardCharsets.UTF_8).length > StoreLimits.MAX_KEY_BYTES) {
@@ -135,13 +132,15 @@ public final class CursorsApi {
 
     /** Finds a cursor whose changes the sender may read; the others do not exist for it. */
     private Versioned<Cursor> find(HttpExchange exchange) {
-        String volume = exchange.pathParam("volume");
         return records.get(recordName(exchange))
-                .filter(cursor -> exchange.authorizer()
-                        .allows(
-                                Permission.READ,
-                                Scope.below(volume, cursor.value().prefix())))
+                .filter(cursor -> maySee(exchange, cursor.value()))
                 .orElseThrow(() -> notFound(exchange));
+    }
+
+    private static boolean maySee(HttpExchange exchange, Cursor cursor) {
+        Scope keys = Scope.below(exchange.pathParam("volume"), cursor.prefix());
+        return exchange.authorizer().allows(Permission.READ, keys)
+                && exchange.authorizer().allows(Permission.LIST, keys);
     }
 
     private static Problem notFound(HttpExchange exchange) {

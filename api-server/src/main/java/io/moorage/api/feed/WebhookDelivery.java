@@ -257,10 +257,6 @@ public final class WebhookDelivery implements AutoCloseable {
             }
             return set.more() ? 0 : IDLE_MS;
         }
-        if (!rights.ofOwners(webhook, receiver.get().url()).principal().equals(owners.principal())) {
-            // An owner has changed during the wait, so the next step decides again.
-            return 0;
-        }
         String error = webhook.rules().isEmpty()
                 ? sender.send(path[0], path[2], webhook, set.next().toString(), set.changes())
                 : notifyTarget(path[0], path[2], receiver.get(), webhook.rules(), set);

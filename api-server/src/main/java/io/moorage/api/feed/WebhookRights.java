@@ -38,17 +38,22 @@ public final class WebhookRights {
         this.policies = policies;
     }
 
-    Authorizer ofOwners(Webhook webhook, String receiverUrl) {
+    private Principal principalOf(Webhook webhook) {
         List<User> owners = webhook.owners().stream()
                 .flatMap(owner -> users.byName(owner).stream())
                 .filter(owner -> !owner.suspended())
                 .toList();
-        Principal principal = new Principal(String.join(",", webhook.owners()), "webhook", owners);
+        return new Principal(String.join(",", webhook.owners()), "webhook", owners);
+    }
+
+    Authorizer ofOwners(Webhook webhook, String receiverUrl) {
+        Principal principal = principalOf(webhook);
         return new Authorizer(
-                principal,
-                () -> PolicyRequest.conditionsWithoutRequest(
-                        principal, Instant.now(), Optional.of(receiverUrl.startsWith("https:"))),
-                policies);
+                        principal,
+                        () -> PolicyRequest.conditionsWithoutRequest(
+                                principal, Instant.now(), Optional.of(receiverUrl.startsWith("https:"))),
+                        policies)
+                .renewedBy(() -> principalOf(webhook));
     }
 
     /** Says why the owners may not read the changes that the webhook delivers; empty if they may. */

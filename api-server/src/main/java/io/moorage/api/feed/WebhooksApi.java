@@ -46,6 +46,7 @@ public final class WebhooksApi {
         WebhookInfo.Request body = exchange.body(WebhookInfo.Request.class);
         String keys = body.prefix() == null ? "" : body.prefix();
         VolumeRef volume = volumes.find(exchange, exchange.pathParam("volume"), keys);
+        exchange.authorizer().checkHasNoSessionPolicy();
         if (body.since() != null && !body.since().equals("now")) {
             // Past changes name deleted keys.
             exchange.authorizer().requireGrants();

@@ -153,6 +153,15 @@ final class KubernetesVolumes implements VolumeSettings {
     }
 
     @Override
+    public boolean hasStoredEntries(String name) {
+        return live.storedSpec(name).isPresent()
+                && live.stored(name).stream()
+                        .flatMap(ref -> live.reportedVolume(ref).stream())
+                        .map(found -> found.volume().getUsage())
+                        .anyMatch(usage -> usage.getEntries() + usage.getKeptVersions() > 0);
+    }
+
+    @Override
     public RateLimits rateLimits(String name) {
         return RateLimitSpecs.limits(
                 watch.volume(name).map(volume -> volume.getSpec().rateLimits()).orElse(null));

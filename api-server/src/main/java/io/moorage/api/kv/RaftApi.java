@@ -115,6 +115,7 @@ public final class RaftApi {
         exchange.withBody(2 * StoreLimits.MAX_VALUE_BYTES, body -> {
             Submission submission = new Submission(HttpExchange.parse(body, RaftCommit.Submission.class));
             Transact transact = submission.toTransact();
+            exchange.audit().setOperation(submission.kind());
             Result result = kv.submit(transact, exchange.commandOptions(body));
             boolean succeeded = result.getTransact().getSucceeded();
             KvOperation done = succeeded ? transact.getSuccess(0) : transact.getOtherwise(0);

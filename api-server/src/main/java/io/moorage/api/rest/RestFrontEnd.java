@@ -126,9 +126,11 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
             exchange.context().status(303).header("Location", "console/");
             return;
         }
-        Principal principal = InternalRequest.senderOf(exchange).orElseGet(() -> authenticator.authenticate(exchange));
-        Authorizer authorizer =
-                new Authorizer(principal, () -> PolicyRequest.conditions(exchange, principal), policies);
+        Supplier<Principal> sender =
+                () -> InternalRequest.senderOf(exchange).orElseGet(() -> authenticator.authenticate(exchange));
+        Principal principal = sender.get();
+        Authorizer authorizer = new Authorizer(principal, () -> PolicyRequest.conditions(exchange, principal), policies)
+                .renewedBy(sender);
         if (route.permission() == RoutePermission.MOUNTS) {
             exchange.setAuthorizerUncharged(authorizer);
         } else {

@@ -154,7 +154,11 @@ public final class Authorizer {
     private static final List<String> ERASING_ACTIONS =
             List.of("s3:DeleteObject", "s3:DeleteObjectVersion", "s3:BypassGovernanceRetention");
 
-    private final Principal principal;
+    private Principal principal;
+
+    /** Null if the principal cannot be looked up again. */
+    private Supplier<Principal> renewal;
+
     private final Supplier<Map<String, String>> conditions;
     private final Policies policies;
     private final List<Provisional> provisional = new ArrayList<>();
@@ -189,6 +193,19 @@ public final class Authorizer {
         Authorizer earlier = withoutDecisions();
         earlier.requireGrants();
         return earlier;
+    }
+
+    /** Sets how {@link #renew} finds the principal's present rights. The look-up throws if the credentials are no longer valid. */
+    public Authorizer renewedBy(Supplier<Principal> lookUp) {
+        renewal = lookUp;
+        return this;
+    }
+
+    /** Decides by the principal's present rights from now on. A request that has waited calls this before it hands anything over. */
+    public void renew() {
+        if (renewal != null) {
+            principal = renewal.get();
+        }
     }
 
     public Principal principal() {
@@ -410,6 +427,15 @@ public final class Authorizer {
                         ? "choose a directory that it does not concern, or "
                         : "")
                 + "have the policy changed");
+    }
+
+    /** Checks that the principal may order work that outlives its credentials, and so their session policy. @throws Problem 403 */
+    public void checkHasNoSessionPolicy() {
+        if (principal.sessionPolicy().isPresent()) {
+            remember(new Decision(false, "session policy"), lastScope);
+            throw forbidden(
+                    "a webhook would outlive the session policy of these credentials; use credentials without one");
+        }
     }
 
     /** @throws Problem 403 */

@@ -35,7 +35,6 @@ public final class AuthorizedFeed {
     private static final CallOptions STRONG = CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_STRONG);
 
     private final Authorizer authorizer;
-    private final Authorizer ofEarlierStates;
     private final VolumeAccess volumes;
     private final String volume;
     private final Supplier<Kv> kv;
@@ -46,7 +45,6 @@ public final class AuthorizedFeed {
     /** Calls {@code kv} only after it has checked the reader's rights. */
     AuthorizedFeed(Authorizer authorizer, VolumeAccess volumes, String volume, Supplier<Kv> kv) {
         this.authorizer = authorizer;
-        this.ofEarlierStates = authorizer.forEarlierStates();
         this.volumes = volumes;
         this.volume = volume;
         this.kv = kv;
@@ -80,8 +78,10 @@ public final class AuthorizedFeed {
         if (set.changes().isEmpty()) {
             return set;
         }
-        // The policy may have changed during the wait.
+        // Policies, grants and credentials may have changed during the wait.
+        authorizer.renew();
         check(query, prefixes);
+        Authorizer ofEarlierStates = authorizer.forEarlierStates();
         boolean listsVersions = listsVersions(prefixes);
         boolean readsVersions = ofEarlierStates.allows(Permission.READ, Scope.below(volume, query.prefix()));
         Map<String, Long> versions = new HashMap<>();
@@ -123,7 +123,7 @@ public final class AuthorizedFeed {
 
     private boolean listsVersions(List<String> prefixes) {
         return prefixes.stream()
-                .allMatch(prefix -> ofEarlierStates.allows(Permission.LIST, Scope.below(volume, prefix)));
+                .allMatch(prefix -> authorizer.forEarlierStates().allows(Permission.LIST, Scope.below(volume, prefix)));
     }
 
     /** Returns 0 if the key does not exist. */

@@ -39,6 +39,7 @@ import java.util.stream.Stream;
 final class AuthorizedKv implements Kv {
     private final HttpExchange exchange;
     private final Authorizer authorizer;
+    private final VolumeAccess volumes;
     private final String volume;
     private final Supplier<Kv> kv;
     private final AuthorizedFeed feed;
@@ -47,14 +48,10 @@ final class AuthorizedKv implements Kv {
     AuthorizedKv(HttpExchange exchange, VolumeAccess volumes, String volume, Supplier<Kv> kv) {
         this.exchange = exchange;
         this.authorizer = exchange.authorizer();
+        this.volumes = volumes;
         this.volume = volume;
         this.kv = kv;
         this.feed = new AuthorizedFeed(authorizer, volumes, volume, kv);
-    }
-
-    private Kv allowed(Permission permission, String key) {
-        authorizer.check(permission, Scope.key(volume, key));
-        return kv.get();
     }
 
     private Kv allowedBelow(Permission permission, String prefix) {
@@ -120,7 +117,14 @@ final class AuthorizedKv implements Kv {
 
     @Override
     public Optional<KeyValue> get(String key, CallOptions call) {
-        return allowed(Permission.READ, key).get(key, call);
+        authorizer.check(
+                Permission.READ,
+                Scope.object(volume, key, () -> volumes.store(volume).stat(key, call)));
+        Optional<KeyValue> found = kv.get().get(key, call);
+        if (found.isPresent() && !authorizer.confirms(volume, key, found.get().getEntry())) {
+            throw AuthorizedStore.changedMeanwhile(volume, key);
+        }
+        return found;
     }
 
     @Override
@@ -284,7 +288,11 @@ final class AuthorizedKv implements Kv {
 
     @Override
     public ReadLogResponse log(long fromVersion, int limit, CallOptions call) {
-        return withLog().log(fromVersion, limit, call);
+        ReadLogResponse page = withLog().log(fromVersion, limit, call);
+        // A stream calls this for up to a minute.
+        authorizer.renew();
+        authorizer.checkReadsAll(volume, "");
+        return page;
     }
 
     @Override

@@ -7,12 +7,14 @@ import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.FileOperations;
+import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeReplication;
 import io.moorage.client.VolumeStore;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryChange;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.Precondition;
@@ -69,9 +71,26 @@ final class AuthorizedStore implements FileOperations {
         }
     }
 
-    private Problem changedMeanwhile(String key) {
+    static Problem changedMeanwhile(String volume, String key) {
         return new Problem(
                 403, "forbidden", "the tags or the ACL of " + volume + ":" + key + " no longer allow reading it");
+    }
+
+    /** Runs a change of a directory. The store's refusal names the entry that is in the way, which needs the right to list. */
+    private <T> T hidingNames(String directory, Supplier<T> change) {
+        try {
+            return change.get();
+        } catch (MoorageException e) {
+            boolean isLocked = e.code() == ErrorCode.ERROR_CODE_LOCKED;
+            if ((isLocked || e.code() == ErrorCode.ERROR_CODE_NOT_EMPTY)
+                    && !authorizer.allows(Permission.LIST, Scope.below(volume, directory))) {
+                throw new MoorageException(
+                        e.code(),
+                        "directory '" + directory + (isLocked ? "' has a locked file" : "' is not empty")
+                                + "; a user who may list it can see the names");
+            }
+            throw e;
+        }
     }
 
     private VolumeStore allowedBelow(Permission permission, String prefix) {
@@ -98,14 +117,17 @@ final class AuthorizedStore implements FileOperations {
     public EntryChange append(
             String key, String contentType, Precondition precondition, InputStream body, long length, CallOptions call)
             throws IOException {
-        return allowed(Permission.WRITE, key).append(key, contentType, precondition, body, length, call);
+        EntryChange change = allowed(Permission.WRITE, key).append(key, contentType, precondition, body, length, call);
+        return change.toBuilder()
+                .setEntry(withoutDeniedMetadata(change.getEntry()))
+                .build();
     }
 
     @Override
     public Optional<Entry> stat(String key, CallOptions call) {
         Optional<Entry> entry = readable(key, call).stat(key, call);
         if (entry.isPresent() && !authorizer.confirms(volume, key, entry.get())) {
-            throw changedMeanwhile(key);
+            throw changedMeanwhile(volume, key);
         }
         return entry;
     }
@@ -115,7 +137,7 @@ final class AuthorizedStore implements FileOperations {
         Optional<EntryReader> reader = readable(key, call).open(key, call);
         if (reader.isPresent() && !authorizer.confirms(volume, key, reader.get().entry())) {
             reader.get().close();
-            throw changedMeanwhile(key);
+            throw changedMeanwhile(volume, key);
         }
         return reader;
     }
@@ -127,7 +149,7 @@ final class AuthorizedStore implements FileOperations {
 
     @Override
     public TreeChange deleteTree(String prefix, int limit, CallOptions call) {
-        return allowedBelow(Permission.DELETE, prefix).deleteTree(prefix, limit, call);
+        return hidingNames(prefix, () -> allowedBelow(Permission.DELETE, prefix).deleteTree(prefix, limit, call));
     }
 
     @Override
@@ -158,7 +180,7 @@ final class AuthorizedStore implements FileOperations {
 
     @Override
     public EntryChange removeDirectory(String key, Precondition precondition, CallOptions call) {
-        return allowed(Permission.DELETE, key).removeDirectory(key, precondition, call);
+        return hidingNames(key, () -> allowed(Permission.DELETE, key).removeDirectory(key, precondition, call));
     }
 
     @Override
@@ -174,12 +196,15 @@ final class AuthorizedStore implements FileOperations {
                         .build();
     }
 
-    /** Metadata and extended attributes need the right to read the file, as with HEAD. */
+    /** Metadata, extended attributes and digests need the right to read the file, as with HEAD. A listing of S3 has the MD5 too. */
     private Entry withoutDeniedMetadata(Entry entry) {
         if (authorizer.allows(Permission.READ, Scope.object(volume, entry.getKey(), () -> Optional.of(entry)))) {
             return entry;
         }
-        Entry.Builder shown = entry.toBuilder().clearMetadata();
+        Entry.Builder shown = entry.toBuilder().clearMetadata().clearDigests();
+        entry.getDigestsList().stream()
+                .filter(digest -> digest.getAlgorithm().equals("md5"))
+                .forEach(shown::addDigests);
         if (entry.hasPosix()) {
             shown.getPosixBuilder().clearAttributes();
         }

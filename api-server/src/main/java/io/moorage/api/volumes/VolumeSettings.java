@@ -51,6 +51,11 @@ public interface VolumeSettings {
     /** All volumes but {@code system}, sorted by name. */
     List<DescribedVolume> described();
 
+    /** Whether the storage nodes hold files or versions that a new volume of this name would adopt. */
+    default boolean hasStoredEntries(String name) {
+        return false;
+    }
+
     /** Numbers of replicas that the cluster's groups have, in ascending order; empty while they are not known. */
     Set<Integer> replicationFactors();
 

@@ -47,6 +47,11 @@ public final class BucketPolicy {
                     : expanded(request).anyMatch(pattern -> PolicyCondition.matchesSomeWith(pattern, prefix));
         }
 
+        /** Whether it has every text that begins with a prefix. */
+        private boolean hasAllWith(String prefix, PolicyRequest request) {
+            return !new Selection(!isNegated, patterns).hasSomeWith(prefix, request);
+        }
+
         private Stream<String> expanded(PolicyRequest request) {
             return patterns.stream().flatMap(pattern -> PolicyCondition.expand(pattern, request).stream());
         }
@@ -156,6 +161,17 @@ public final class BucketPolicy {
      */
     public boolean deniesSome(PolicyRequest request, String prefix) {
         return denialsOfSome(request, prefix).findAny().isPresent();
+    }
+
+    /** Whether one statement allows the action for all keys with a prefix, and none denies it for any of them. */
+    boolean allowsAll(PolicyRequest request, String prefix) {
+        return !deniesSome(request, prefix)
+                && statements.stream()
+                        .anyMatch(statement -> statement.allows()
+                                && statement
+                                        .resources()
+                                        .hasAllWith(request.target().bucket() + "/" + prefix, request)
+                                && statement.appliesToSome(request));
     }
 
     /**

@@ -17,7 +17,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The policy of temporary credentials (IAM user guide, "Session policies"). It has the language of bucket policies without principals,
- * and only takes rights away. Of the operations of the JSON APIs on many keys at once, it can allow only listings. Immutable.
+ * and only takes rights away. Of the operations of the JSON APIs on many keys at once, it can allow only listings and reads. Immutable.
  */
 @NullMarked
 public final class SessionPolicy implements Policies {
@@ -60,11 +60,12 @@ public final class SessionPolicy implements Policies {
     @Override
     public Optional<Decision> decide(
             Principal principal, Supplier<Map<String, String>> conditions, String action, Scope scope) {
-        if (scope.isPrefix() && !scope.isBucket() && !action.startsWith(Permission.LIST.action())) {
-            return Optional.empty();
-        }
-        boolean isAllowed = statements.decide(PolicyRequest.of(principal, conditions.get(), action, scope))
-                == BucketPolicy.Decision.ALLOW;
+        PolicyRequest request = PolicyRequest.of(principal, conditions.get(), action, scope);
+        boolean isAboutManyObjects =
+                scope.isPrefix() && !scope.isBucket() && !action.startsWith(Permission.LIST.action());
+        boolean isAllowed = isAboutManyObjects
+                ? action.startsWith(Permission.READ.action()) && statements.allowsAll(request, scope.key())
+                : statements.decide(request) == BucketPolicy.Decision.ALLOW;
         return Optional.of(new Decision(isAllowed, "session policy"));
     }
 }

@@ -31,6 +31,12 @@ public record SignedPaths(List<String> mounts, int restPort, int s3Port, Predica
      */
     Iterable<String> of(RequestHead head, S3Address address) {
         String arrived = head.rawPath();
+        if (!address.mount().isEmpty()
+                && !address.bucketInHost().isEmpty()
+                && !head.host().endsWith(":" + restPort)) {
+            // With this Host, the signer may have meant the port of S3, where the whole path is the key.
+            return spellings(address.path().isEmpty() ? "/" : address.path());
+        }
         if (head.host().endsWith(":" + (address.mount().isEmpty() ? restPort : s3Port))
                 && hasTwoMeanings(arrived, address)) {
             throw new S3Exception(

@@ -85,6 +85,10 @@ public final class Authorization {
     public void check(S3Exchange exchange, Bucket bucket, Permission permission) {
         checkOwner(exchange, bucket, EXPECTED_OWNER);
         check(exchange, bucket, exchange.key(), permission, exchange.versionId());
+        if (permission.action().endsWith("Attributes")) {
+            // As with AWS, checksums also need the right to read the object.
+            check(exchange, bucket, exchange.key(), GET_OBJECT, exchange.versionId());
+        }
         if (permission.equals(Permission.WRITE)) {
             if (exchange.headers().has("x-amz-object-lock-mode")) {
                 check(exchange, bucket, exchange.key(), PUT_RETENTION, Optional.empty());

@@ -81,6 +81,7 @@ public final class BucketOperations {
         String owner = authorization.checkCreate(exchange, name);
         int replicas = replicas(request.location());
         boolean lock = exchange.isTrue("x-amz-bucket-object-lock-enabled");
+        boolean exists = registry.find(name).isPresent();
         S3Settings s3 = acls.ofNewBucket(
                 exchange,
                 S3SettingsBuilder.builder()
@@ -89,8 +90,9 @@ public final class BucketOperations {
                         .tags(request.tags().tags())
                         .build(),
                 owner,
-                config);
-        if (registry.find(name).isPresent() || !create(name, replicas, s3, lock)) {
+                config,
+                !exists && settings.hasStoredEntries(name));
+        if (exists || !create(name, replicas, s3, lock)) {
             checkRepeats(
                     exchange,
                     registry.find(name).orElseThrow(() -> new S3Exception(S3ErrorCode.OPERATION_ABORTED)),

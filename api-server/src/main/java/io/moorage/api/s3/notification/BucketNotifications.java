@@ -45,6 +45,7 @@ public final class BucketNotifications {
         List<NotificationRule> rules = read(new ByteArrayInputStream(exchange.document(MAX_DOCUMENT_BYTES)));
         if (!rules.isEmpty()) {
             try {
+                exchange.http().authorizer().checkHasNoSessionPolicy();
                 rules.stream()
                         .flatMap(NotificationRule::prefixes)
                         .forEach(prefix -> exchange.http().authorizer().checkReadsAll(bucket.name(), prefix));

@@ -58,6 +58,7 @@ public final class ObjectWrites {
         checkLength(exchange, body);
         Optional<String> offset = exchange.header(OFFSET);
         if (offset.isPresent()) {
+            exchange.http().audit().setOperation("append");
             boolean hasOptions = !asked.metadata().isEmpty()
                     || !asked.attributes().isEmpty()
                     || asked.tags().size() > 0

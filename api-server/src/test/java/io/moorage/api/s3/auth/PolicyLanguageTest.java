@@ -82,11 +82,13 @@ class PolicyLanguageTest {
         Authorizer admin = new Authorizer(ANN.restrictedBy(policy), Map::of, Authorizer.Policies.NONE);
         assertThat(admin.allows(Permission.READ, Scope.key("b", "table/a"))).isTrue();
         assertThat(admin.allows(Permission.LIST, Scope.below("b", "table/"))).isTrue();
+        assertThat(admin.allows(Permission.READ, Scope.below("b", "table/"))).isTrue();
+        assertThatThrownBy(admin::checkHasNoSessionPolicy).isInstanceOf(Problem.class);
         assertThat(List.of(
                         admin.allows(Permission.READ, Scope.key("b", "other")),
                         admin.allows(Permission.WRITE, Scope.key("b", "table/a")),
                         admin.allows(Permission.LIST, Scope.bucket("b", "")),
-                        admin.allows(Permission.READ, Scope.below("b", "table/")),
+                        admin.allows(Permission.READ, Scope.below("b", "table")),
                         admin.allows(Permission.MANAGE, Scope.below("b", "")),
                         admin.sees("b")))
                 .containsOnly(false);

@@ -31,7 +31,7 @@ class SignedPathsTest {
         List<String> segments = List.of("", "/", "/b", "/s3", "/%73%33", "/aws-s3", "%2Fb");
         Map<String, Set<S3Target>> opened = new HashMap<>();
         for (List<String> parts : Lists.cartesianProduct(
-                List.of("h:8000", "h:9000", "b.h:8000", "b.h:9000"),
+                List.of("h:8000", "h:9000", "b.h:8000", "b.h:9000", "b.h", "b.h:19000"),
                 List.of("", "/s3", "/aws-s3"),
                 segments.subList(1, 6),
                 segments,
