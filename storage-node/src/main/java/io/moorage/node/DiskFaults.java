@@ -48,9 +48,11 @@ final class DiskFaults {
     /** Whether {@link #repairState} will open the replica anew, so that it need not be stopped for its failure. */
     boolean awaitsSalvage(Replica replica) {
         StateDamage.Level level = replica.stateDamage().level();
-        boolean isDue = raft.isOnlyMember(replica.group())
-                ? level == StateDamage.Level.RECORDS || level == StateDamage.Level.FATAL
-                : level == StateDamage.Level.FATAL && !replica.avoidsDamage();
+        boolean isDue = switch (level) {
+            case RECORDS -> raft.isOnlyMember(replica.group());
+            case FATAL -> raft.isOnlyMember(replica.group()) || !replica.avoidsDamage();
+            default -> false;
+        };
         return isDue && Files.isDirectory(directory.group(replica.group())) && Files.isDirectory(log(replica));
     }
 

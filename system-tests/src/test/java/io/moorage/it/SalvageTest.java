@@ -7,10 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeStore;
+import io.moorage.protocol.v1.Append;
+import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.InProcessCluster;
@@ -73,6 +77,26 @@ class SalvageTest {
         }
         assertThat(get(volume, "hit", PATIENT)).isEqualTo(content(30_000));
         assertClean();
+    }
+
+    @Test
+    void writesGoOnAfterACommandHasMetTheDamage() throws Exception {
+        stop(true);
+        DiskDamage.flipBit(
+                DiskDamage.find(state, name -> name.endsWith(".blob")).get(0), 15_000);
+        cluster.start(0);
+        Command append = Command.newBuilder()
+                .setVolumeId(volume.volume().id())
+                .setAppend(Append.newBuilder()
+                        .setKey("hit")
+                        .setContent(Content.newBuilder().setInline(ByteString.copyFromUtf8("x"))))
+                .build();
+
+        assertThatThrownBy(() -> cluster.client().submit(volume.volume().group(), append, PATIENT))
+                .hasMessageContaining("content is lost");
+
+        put(volume, "after", content(5000), PATIENT);
+        assertThat(get(volume, "small", PATIENT)).isEqualTo(content(5000));
     }
 
     @Test

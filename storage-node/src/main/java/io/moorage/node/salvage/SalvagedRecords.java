@@ -1,33 +1,33 @@
 package io.moorage.node.salvage;
 
-import java.util.Arrays;
-import java.util.function.BiConsumer;
-import java.util.EnumMap;
-import io.moorage.node.kv.Family;
-import java.util.HexFormat;
-import java.io.IOException;
-import io.moorage.node.kv.KeyValueStore;
-import io.moorage.node.store.record.Keys;
-import java.util.List;
-import org.rocksdb.LiveFileMetaData;
-import java.util.Map;
-import io.moorage.node.kv.Mirror;
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
 import io.moorage.node.encryption.NodeKeys;
+import io.moorage.node.encryption.StoredRecords;
+import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueStore;
+import io.moorage.node.kv.KeyValueStore.StoreIoException;
+import io.moorage.node.kv.Mirror;
+import io.moorage.node.kv.RocksResources;
+import io.moorage.node.store.Remains;
+import io.moorage.node.store.StateRepair;
+import io.moorage.node.store.record.Keys;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import java.util.Optional;
-import java.nio.file.Path;
-import java.util.function.Predicate;
-import com.google.common.collect.RangeSet;
-import io.moorage.node.store.Remains;
+import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDBException;
-import io.moorage.node.kv.RocksResources;
-import io.moorage.node.store.StateRepair;
-import io.moorage.node.kv.KeyValueStore.StoreIoException;
-import io.moorage.node.encryption.StoredRecords;
-import java.io.UncheckedIOException;
-import com.google.common.collect.Range;
-import com.google.common.collect.TreeRangeSet;
 
 /**
  * Sorts the records of a damaged state into certain and doubtful ones.
@@ -44,6 +44,7 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
     private final ReadOnlyRocks whole;
     /** The state without the damaged tables. */
     private final ReadOnlyRocks pruned;
+
     private final List<LiveFileMetaData> damaged;
     private final BlobFiles blobs;
     private final StoredRecords stored;
@@ -60,7 +61,9 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
      * @param target an empty store for the certain records
      * @param doubtful an empty store for the others
      */
-    public SalvagedRecords(Path state, Path scratch, RocksResources rocks, NodeKeys keys, KeyValueStore target, KeyValueStore doubtful) throws IOException {
+    public SalvagedRecords(
+            Path state, Path scratch, RocksResources rocks, NodeKeys keys, KeyValueStore target, KeyValueStore doubtful)
+            throws IOException {
         this.target = target;
         this.doubtful = doubtful;
         ReadOnlyRocks opened = new ReadOnlyRocks(state, rocks);
@@ -81,39 +84,62 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
     private static boolean hasMirror(ReadOnlyRocks state) {
         boolean[] isComplete = {false};
         byte[] applied = Mirror.key(Family.META, Keys.APPLIED);
-        return state.scan(ReadOnlyRocks.MIRROR, FIRST, null, (key, value) -> isComplete[0] |= Arrays.equals(key, applied))
-            && isComplete[0]
-            && (lastWrite(state, ReadOnlyRocks.MIRROR) == 0 || lastWrite(state, ReadOnlyRocks.MIRROR) >= lastWrite(state, Family.META.name()));
+        return state.scan(
+                        ReadOnlyRocks.MIRROR, FIRST, null, (key, value) -> isComplete[0] |= Arrays.equals(key, applied))
+                && isComplete[0]
+                && (lastWrite(state, ReadOnlyRocks.MIRROR) == 0
+                        || lastWrite(state, ReadOnlyRocks.MIRROR) >= lastWrite(state, Family.META.name()));
     }
 
     /** Returns a sequence number of RocksDB; 0 if a compaction has removed them all. */
     private static long lastWrite(ReadOnlyRocks state, String family) {
-        return state.tables().stream().filter(table -> Keys.text(table.columnFamilyName()).equals(family)).mapToLong(LiveFileMetaData::largestSeqno).max().orElse(0);
+        return state.tables().stream()
+                .filter(table -> Keys.text(table.columnFamilyName()).equals(family))
+                .mapToLong(LiveFileMetaData::largestSeqno)
+                .max()
+                .orElse(0);
     }
 
     /** Copies all families but DATA. Throws a {@link StoreIoException} if both copies of the volumes' records are damaged. */
     public void copy() {
         for (Family family : Family.values()) {
-            if (family == Family.DATA || whole.scan(family.name(), FIRST, null, into(target, family))) { continue; }
+            if (family == Family.DATA || whole.scan(family.name(), FIRST, null, into(target, family))) {
+                continue;
+            }
             copyAroundDamage(family);
             if (hasMirror && Mirror.FAMILIES.contains(family)) {
                 byte[] prefix = Mirror.key(family, FIRST);
-                require(whole.scan(ReadOnlyRocks.MIRROR, prefix, Keys.after(prefix), (key, value) -> into(target, family).accept(Arrays.copyOfRange(key, 1, key.length), value)), family);
+                require(
+                        whole.scan(
+                                ReadOnlyRocks.MIRROR,
+                                prefix,
+                                Keys.after(prefix),
+                                (key, value) ->
+                                        into(target, family).accept(Arrays.copyOfRange(key, 1, key.length), value)),
+                        family);
                 gaps.remove(family);
             } else if (family == Family.META) {
-                require(gaps(family, FIRST, Keys.END).stream().noneMatch(gap -> Mirror.covers(family, gap.from()) || Mirror.covers(family, gap.to())), family);
+                require(
+                        gaps(family, FIRST, Keys.END).stream()
+                                .noneMatch(gap -> Mirror.covers(family, gap.from()) || Mirror.covers(family, gap.to())),
+                        family);
             }
         }
     }
 
     private static void require(boolean isRead, Family family) {
-        if (!isRead) { throw new StoreIoException("too many tables of " + family + " are damaged", null); }
+        if (!isRead) {
+            throw new StoreIoException("too many tables of " + family + " are damaged", null);
+        }
     }
 
     private void copyAroundDamage(Family family) {
-        BiConsumer<byte[], byte[]> gap = (from, to) -> gapsOf(family).add(Range.closedOpen(HEX.formatHex(from), HEX.formatHex(to)));
+        BiConsumer<byte[], byte[]> gap =
+                (from, to) -> gapsOf(family).add(Range.closedOpen(HEX.formatHex(from), HEX.formatHex(to)));
         BiConsumer<byte[], byte[]> storedGap = (first, last) -> {
-            if (!stored.isPaged(family)) { gap.accept(first, Arrays.copyOf(last, last.length + 1)); }
+            if (!stored.isPaged(family)) {
+                gap.accept(first, Arrays.copyOf(last, last.length + 1));
+            }
         };
         BiConsumer<byte[], byte[]> propose = (key, proposed) -> {
             byte[] value;
@@ -121,27 +147,39 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
                 value = get(family, key);
             } catch (StoreIoException e) {
                 storedGap.accept(key, key);
-                if (!Mirror.FAMILIES.contains(family)) { into(doubtful, family).accept(key, proposed); }
+                if (!Mirror.FAMILIES.contains(family)) {
+                    into(doubtful, family).accept(key, proposed);
+                }
                 return;
             }
-            if (value != null) { into(target, family).accept(key, value); }
+            if (value != null) {
+                into(target, family).accept(key, value);
+            }
         };
         if (damagedOf(family).isEmpty() || !pruned.scan(family.name(), FIRST, null, propose)) {
-            throw new UncheckedIOException(new IOException("the disk gives different answers for the tables of " + family));
+            throw new UncheckedIOException(
+                    new IOException("the disk gives different answers for the tables of " + family));
         }
         for (LiveFileMetaData table : damagedOf(family)) {
-            try (TableScan scan = new TableScan(table)) { scan.run(propose, storedGap); }
+            try (TableScan scan = new TableScan(table)) {
+                scan.run(propose, storedGap);
+            }
         }
-        if (stored.isPaged(family)) { StateRepair.volumes(target).forEach(volume -> stored.findGaps(family, volume.getId(), gap)); }
+        if (stored.isPaged(family)) {
+            StateRepair.volumes(target).forEach(volume -> stored.findGaps(family, volume.getId(), gap));
+        }
     }
 
     private BiConsumer<byte[], byte[]> into(KeyValueStore store, Family family) {
-        return (storedKey, storedValue) -> stored.decode(family, storedKey, storedValue, (key, value) -> store.put(family, key, value));
+        return (storedKey, storedValue) ->
+                stored.decode(family, storedKey, storedValue, (key, value) -> store.put(family, key, value));
     }
 
     private byte @Nullable [] get(Family family, byte[] key) {
         try {
-            return hasMirror && Mirror.covers(family, key) && !damagedOf(family).isEmpty() ? whole.get(ReadOnlyRocks.MIRROR, Mirror.key(family, key)) : whole.get(family.name(), key);
+            return hasMirror && Mirror.covers(family, key) && !damagedOf(family).isEmpty()
+                    ? whole.get(ReadOnlyRocks.MIRROR, Mirror.key(family, key))
+                    : whole.get(family.name(), key);
         } catch (RocksDBException e) {
             ReadOnlyRocks.requireDamage(e);
             throw new StoreIoException("cannot read the store: " + e.getMessage(), e);
@@ -149,30 +187,42 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
     }
 
     private List<LiveFileMetaData> damagedOf(Family family) {
-        return damaged.stream().filter(table -> Keys.text(table.columnFamilyName()).equals(family.name())).toList();
+        return damaged.stream()
+                .filter(table -> Keys.text(table.columnFamilyName()).equals(family.name()))
+                .toList();
     }
 
-    private RangeSet<String> gapsOf(Family family) { return gaps.computeIfAbsent(family, each -> TreeRangeSet.create()); }
+    private RangeSet<String> gapsOf(Family family) {
+        return gaps.computeIfAbsent(family, each -> TreeRangeSet.create());
+    }
 
     @Override
     public List<Keys.Range> gaps(Family family, byte[] from, byte[] to) {
         return gapsOf(family).subRangeSet(Range.closedOpen(HEX.formatHex(from), HEX.formatHex(to))).asRanges().stream()
-            .map(gap -> new Keys.Range(family, HEX.parseHex(gap.lowerEndpoint()), HEX.parseHex(gap.upperEndpoint()))).toList();
+                .map(gap ->
+                        new Keys.Range(family, HEX.parseHex(gap.lowerEndpoint()), HEX.parseHex(gap.upperEndpoint())))
+                .toList();
     }
 
     @Override
-    public KeyValueStore doubtful() { return doubtful; }
+    public KeyValueStore doubtful() {
+        return doubtful;
+    }
 
     /** Only level 0 is ordered by time. */
     @Override
-    public boolean areLostNewer(Family family) { return damagedOf(family).size() == 1 && damagedOf(family).get(0).level() == 0; }
+    public boolean areLostNewer(Family family) {
+        return damagedOf(family).size() == 1 && damagedOf(family).get(0).level() == 0;
+    }
 
     @Override
     public byte @Nullable [] findData(byte[] key, Predicate<byte[]> check) {
         for (ReadOnlyRocks state : List.of(whole, pruned)) {
             try {
                 byte[] value = checked(key, state.get(Family.DATA.name(), key), check);
-                if (value != null || state.equals(whole)) { return value; }
+                if (value != null || state.equals(whole)) {
+                    return value;
+                }
             } catch (RocksDBException e) {
                 ReadOnlyRocks.requireDamage(e);
             }
@@ -186,14 +236,19 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
 
     private byte @Nullable [] checked(byte[] key, byte @Nullable [] value, Predicate<byte[]> check) {
         try {
-            return Optional.ofNullable(value).map(sealed -> stored.unseal(Family.DATA, key, sealed)).filter(check).orElse(null);
+            return Optional.ofNullable(value)
+                    .map(bytes -> stored.unseal(Family.DATA, key, bytes))
+                    .filter(check)
+                    .orElse(null);
         } catch (StoreIoException e) {
             return null;
         }
     }
 
     @Override
-    public boolean copyData(byte[] from, byte[] to) { return whole.scan(Family.DATA.name(), from, to, into(target, Family.DATA)); }
+    public boolean copyData(byte[] from, byte[] to) {
+        return whole.scan(Family.DATA.name(), from, to, into(target, Family.DATA));
+    }
 
     @Override
     public void close() {

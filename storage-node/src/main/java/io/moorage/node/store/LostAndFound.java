@@ -35,6 +35,7 @@ public final class LostAndFound {
     public static final String PREFIX = "lost+found ";
 
     private static final int MAX_RANGES = 10;
+    private static final int MAX_SEARCHED_NAMES = 10_000;
     private static final int MAX_EXTENTS = 4000;
     /** Two such names fit into a file name of 255 bytes. */
     private static final int MAX_SHOWN_CHARS = 80;
@@ -50,7 +51,14 @@ public final class LostAndFound {
     static boolean hasNotes(KeyValueReader reader, long volume) {
         byte[] first = Keys.entry(volume, Keys.utf8(PREFIX));
         try (Cursor notes = reader.range(Family.HEAD, first, Keys.after(first))) {
-            return notes.valid();
+            for (int read = 0; notes.valid(); notes.next()) {
+                // Among very many such names, a note is assumed: that only keeps bytes for longer.
+                if (++read > MAX_SEARCHED_NAMES
+                        || LostContent.isWholeContentOf(ApplyContext.parseEntry(notes.value()))) {
+                    return true;
+                }
+            }
+            return false;
         }
     }
 

@@ -48,6 +48,13 @@ public final class LostContent extends RuntimeException {
                 .build();
     }
 
+    /** Whether a salvage has written the entry, with {@link #in}. */
+    static boolean isWholeContentOf(Entry entry) {
+        return entry.getSize() == MARKER.length
+                && entry.getExtents(0).getNotInFeed()
+                && entry.getExtents(0).getCrc32C() == ~MARKER_CRC;
+    }
+
     /** Returns an entry whose whole content is a marker. */
     static Entry in(Entry.Builder entry, Extent marker) {
         if (entry.hasPosix()) {
