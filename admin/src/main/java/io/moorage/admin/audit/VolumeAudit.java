@@ -178,7 +178,10 @@ public final class VolumeAudit {
         }
         Lists.partition(lostCold, MAX_NOTED).forEach(part -> client.extents().noteColdLosses(home, part, List.of()));
         lostCold.clear();
-        unused.addAll(copies.values());
+        // After a salvage, a copy without a record may be all that is left of a file.
+        if (!known.getHasLostRecords()) {
+            unused.addAll(copies.values());
+        }
         release(unused.stream().filter(this::isOld).toList());
         return ++digits < 1 << (4 * depth)
                 ? Optional.empty()
