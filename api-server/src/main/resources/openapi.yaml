@@ -83,7 +83,7 @@ paths:
   '/storage/volumes/{volume}/unreadable':
     parameters: [{$ref: '#/components/parameters/volume'}]
     get:
-      summary: List files that have lost bytes on all replicas; each page covers a part of the volume
+      summary: List files whose bytes or key are known to be missing or damaged; each page covers a part of the volume
       parameters: [{name: startAfter, in: query, description: The next of the previous page, schema: {type: string}}]
       responses:
         '200': {description: 'The files, the startAfter of the next page, and the replicas that did not answer (silent), which may have the lost bytes', content: {application/json: {schema: {$ref: '#/components/schemas/CheckReportUnreadable'}}}}
@@ -106,7 +106,7 @@ paths:
   '/storage/volumes/{volume}/check-contents':
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
-      summary: Make the storage nodes read and verify all copies and shards of the next 128 MiB, so that a check knows of damaged ones
+      summary: Read and verify all copies, shards and cold objects of the next 128 MiB, so that a check knows of damaged ones
       parameters: [{name: startAfter, in: query, description: The next of the previous answer, schema: {type: string}}]
       responses: {'200': {description: The bytes read and the damaged copies found, content: {application/json: {schema: {$ref: '#/components/schemas/CheckReportContents'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /storage/snapshot:
@@ -1293,7 +1293,7 @@ components:
         bytes: {type: integer}
         badCopies: {type: integer, description: Copies and shards that are damaged or missing. The nodes repair them if they can}
         unverifiedExtents: {type: integer, description: 'Extents that may be unreadable, because nodes have not read their part'}
-        skipped: {type: array, items: {type: string}, description: 'Nodes that have not read their part, and why'}
+        skipped: {type: array, items: {type: string}, description: 'Nodes and cold stores that could not be asked, and why'}
         truncated: {type: boolean}
         next: {type: string}
     CheckReport:

@@ -22,6 +22,18 @@
       <div><dt>Saved</dt><dd>${Words.percent(usage.savedBytes(), usage.bytes())}%<small>${volume.compression().equals("none") ? volume.deduplication() ? Words.bytes(usage.savedBytes()) + " by deduplication" : "Compression is off" : Words.bytes(usage.savedBytes()) + " by " + volume.compression() + (volume.deduplication() ? " and deduplication" : "")}</small></dd></div>
     </dl>
     <div class="grid">
+      @if(!page.unreadable().isEmpty())
+        <section class="card" id="unreadable">
+          <h2>Files that cannot be read</h2>
+          <ul>
+            @for(String file : page.unreadable())
+              <li>${file}</li>
+            @endfor
+          </ul>
+          <p class="muted">There may be more. This command lists all:</p>
+          <pre>moorage volume unreadable ${volume.name()}</pre>
+        </section>
+      @endif
       @if(protection != null)
         <section class="card">
           <h2>Backups</h2>

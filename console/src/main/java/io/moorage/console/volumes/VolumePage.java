@@ -14,6 +14,7 @@ import io.moorage.console.web.Words;
 import io.moorage.crds.Moorage;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.config.Documents;
+import io.moorage.sdk.model.CheckReport;
 import io.moorage.sdk.model.Protection;
 import io.moorage.sdk.model.VolumeChanges;
 import io.moorage.sdk.model.VolumeChangesBuilder;
@@ -22,21 +23,24 @@ import io.moorage.sdk.model.VolumeResource;
 import io.moorage.sdk.model.Wire;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /** The four tabs of a volume: summary, settings, policy and manifest. */
 @NullMarked
 public final class VolumePage {
+    private static final int MAX_UNREADABLE = 20;
     private static final YAMLMapper YAML = YAMLMapper.builder()
             .disable(YAMLGenerator.Feature.WRITE_DOC_START_MARKER)
             .enable(YAMLGenerator.Feature.MINIMIZE_QUOTES, YAMLGenerator.Feature.ALWAYS_QUOTE_NUMBERS_AS_STRINGS)
             .build();
 
-    /** The protection is null if the user may not see it here. */
-    public record Summary(VolumeInfo volume, @Nullable Protection protection) {}
+    /** The protection is null if the user may not see it here. `unreadable` has the first files that cannot be read. */
+    public record Summary(VolumeInfo volume, @Nullable Protection protection, List<String> unreadable) {}
 
     /** The JSON has the values of the {@link VolumeSetting}s. */
     public record Settings(VolumeInfo volume, JsonNode json) {}
@@ -54,7 +58,29 @@ public final class VolumePage {
                 "volume",
                 new Summary(
                         volume,
-                        seesProtection ? visit.api().get(Href.volume(name) + "/protection", Protection.class) : null));
+                        seesProtection ? visit.api().get(Href.volume(name) + "/protection", Protection.class) : null,
+                        unreadable(visit, volume)));
+    }
+
+    /** Searches only the first part of a volume that reports a loss, because the page refreshes itself. */
+    private static List<String> unreadable(Visit visit, VolumeInfo volume) throws IOException {
+        if (!volume.status().reason().contains("files may be unreadable")) {
+            return List.of();
+        }
+        try {
+            CheckReport.Unreadable page =
+                    visit.api().get(Href.volume(volume.name()) + "/unreadable", CheckReport.Unreadable.class);
+            return Stream.concat(
+                            page.items().stream().map(CheckReport.DamagedFile::key),
+                            Stream.ofNullable(page.kept())
+                                    .flatMap(List::stream)
+                                    .map(kept -> kept.file().key() + " in " + kept.where()))
+                    .limit(MAX_UNREADABLE)
+                    .toList();
+        } catch (Problem e) {
+            // The user may not list the files, or no replica answers. The banner still names the command.
+            return List.of();
+        }
     }
 
     public static void settings(Visit visit) throws IOException {
