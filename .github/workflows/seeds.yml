@@ -23,3 +23,22 @@ jobs:
         with:
           name: logs
           path: system-tests/target/seeds
+  damage:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: 17
+      - run: bench/damage.sh 3600
+      - if: failure()
+        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        with:
+          name: damage
+          path: |
+            system-tests/target/damage/*/finding-*/transcript
+            system-tests/target/damage/*/finding-*/store/run/*.log
