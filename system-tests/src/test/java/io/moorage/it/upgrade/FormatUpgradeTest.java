@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Opens the storage directories of the former store format with this build ({@link FormerRelease}). */
 class FormatUpgradeTest {
@@ -109,9 +111,10 @@ class FormatUpgradeTest {
         }
     }
 
-    @Test
-    void treeOfFormat11IsRaisedAndRestored() throws Exception {
-        FormerRelease.unpack(FormerTree.resource(11), directory);
+    @ParameterizedTest
+    @ValueSource(ints = {11, 15})
+    void treeIsRaisedAndRestored(int format) throws Exception {
+        FormerRelease.unpack(FormerTree.resource(format), directory);
         try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of())) {
             awaitNewestFormat(cluster, 1);
             new FormerTree(cluster).checkAndRestore();
