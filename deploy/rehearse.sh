@@ -8,12 +8,35 @@
 #   REHEARSAL        a new directory for all files, which then stay. "docker-registry serve registry.yaml" there serves them again
 #   REHEARSAL_PORT   of the registry; a free one
 #
+# Started by root, it runs as the user nobody: the workflow publishes as an ordinary user, and root would hide missing permissions.
+# That user must be able to run the tools on the PATH, and to create REHEARSAL.
+#
 # Needs what release.sh needs, and curl, gpg, jq, skopeo and docker-registry, which Debian has.
 set -euo pipefail
 home=$(cd "$(dirname "$0")/.." && pwd)
 # shellcheck source=deploy/release/common.sh
 . "$home/deploy/release/common.sh"
 needs curl docker-registry gpg helm jq python3 skopeo
+
+if [ "$(id -u)" = 0 ]; then
+  needs setpriv
+  user_home=$(mktemp -d)
+  trap 'rm -rf "$user_home"' EXIT
+  # With hard links, chown would give the objects of this checkout away.
+  git clone --quiet --no-hardlinks --no-tags --no-checkout "$home" "$user_home/source"
+  git -C "$user_home/source" checkout --quiet --detach "$(git -C "$home" rev-parse HEAD)"
+  mkdir "$user_home/.m2"
+  for downloads in ~/.m2/repository ~/.m2/wrapper; do
+    if [ "${1:-}" = --build ] && [ -d "$downloads" ]; then cp -RLp "$downloads" "$user_home/.m2"; fi
+  done
+  chown -R nobody: "$user_home"
+  if [ -n "${REHEARSAL:-}" ]; then REHEARSAL=$(realpath "$REHEARSAL"); fi
+  cd "$user_home"
+  HOME=$user_home USER=nobody LOGNAME=nobody MAVEN_OPTS="${MAVEN_OPTS:-} -Duser.home=$user_home" \
+    setpriv --reuid nobody --regid "$(id -g nobody)" --clear-groups source/deploy/rehearse.sh "$@"
+  exit
+fi
+
 is_quick=true
 if [ "${1:-}" = --build ]; then is_quick=false; shift; elif [ $# -gt 0 ]; then die "the first argument can only be --build"; fi
 

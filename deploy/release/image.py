@@ -36,6 +36,11 @@ class Layout:
     def __init__(self, archive: tarfile.TarFile) -> None:
         self._archive = archive
         self._names: set[str] = set()
+        # Without these entries, skopeo creates the directories and gives them to root, which only root may do.
+        for name in ("blobs", "blobs/sha256"):
+            directory = tarfile.TarInfo(name)
+            directory.type, directory.mode = tarfile.DIRTYPE, 0o755
+            archive.addfile(directory)
 
     def add_file(self, name: str, content: bytes) -> None:
         if name not in self._names:
