@@ -115,14 +115,16 @@ record GroupVolumeStore(
     @Override
     public EntryChange put(PutOptions options, InputStream body, long length, CallOptions call) throws IOException {
         CallOptions effective = effective(call);
-        return writer.write(
+        FilePart part = new FilePart(
+                options.contentType(), options.position(), options.keyName(), cutting(options.posix(), length));
+        UploadQuota.Write write = admitted -> writer.write(
                 volume,
-                new FilePart(
-                        options.contentType(), options.position(), options.keyName(), cutting(options.posix(), length)),
-                body,
+                part,
+                admitted,
                 length,
                 effective,
                 content -> change(Command.newBuilder().setPut(command(options, content)), effective));
+        return new UploadQuota(this, options.key(), /* isAppend= */ false, effective).guard(body, length, write);
     }
 
     private static Cutting cutting(PosixFields fields, long length) {
@@ -168,13 +170,14 @@ record GroupVolumeStore(
                 Append.newBuilder().setKey(key).setContentType(contentType).setPrecondition(guarded);
         boolean isEncrypted = encryptsByDefault(call);
         CountingInputStream counted = new CountingInputStream(body);
-        EntryChange change = writer.write(
+        UploadQuota.Write write = admitted -> writer.write(
                 volume,
                 new FilePart(contentType, FilePart.APPENDED, keyName),
-                counted,
+                admitted,
                 length,
                 effective,
                 content -> change(Command.newBuilder().setAppend(append.setContent(content)), effective));
+        EntryChange change = new UploadQuota(this, key, /* isAppend= */ true, effective).guard(counted, length, write);
         joiner.appended(
                 volume,
                 change.getEntry().getSize(),

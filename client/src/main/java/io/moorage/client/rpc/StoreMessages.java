@@ -16,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
  * its hash, and replicas of different builds must write the same bytes. For the same reason the patterns here stay valid.
  */
 @NullMarked
-final class StoreMessages {
+public final class StoreMessages {
     /** @param end matches the end of a message, because keys that users choose come before it */
     private record Rule(Pattern end, Function<MatchResult, String> replacement) {
         Rule(String end, Function<MatchResult, String> replacement) {
@@ -40,9 +40,7 @@ final class StoreMessages {
             new Rule(
                     "^volume '([^']+)' holds # of at most # bytes; # more do not fit: delete something or raise quota.bytes",
                     found -> "volume '" + found.group(1) + "' holds " + size(found, 2) + " of at most " + size(found, 3)
-                            + "; " + size(found, 4) + " more do not fit: delete files or their noncurrent versions,"
-                            + " or raise quota.bytes (spec.size of the Volume; `moorage volume set " + found.group(1)
-                            + " --quota SIZE`)"),
+                            + "; " + size(found, 4) + " more do not fit: " + quotaAdvice(found.group(1))),
             new Rule(
                     "^volume '([^']+)' holds (\\d+ of at most \\d+ entries[^:]*: delete something or raise quota.entries)",
                     found -> found.group() + " (spec.maxEntries of the Volume; `moorage volume set " + found.group(1)
@@ -72,6 +70,12 @@ final class StoreMessages {
             }
         }
         return message;
+    }
+
+    /** Returns the remedy for a volume whose quota of bytes is used up. */
+    public static String quotaAdvice(String volume) {
+        return "delete files or their noncurrent versions, or raise quota.bytes (spec.size of the Volume; `moorage volume set "
+                + volume + " --quota SIZE`)";
     }
 
     private static String date(MatchResult found, int group) {

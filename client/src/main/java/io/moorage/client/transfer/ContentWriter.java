@@ -332,6 +332,11 @@ public final class ContentWriter {
         return skipped;
     }
 
+    /** Returns the settings and the usage of a volume. They may be 5 s old, unless {@link #forgetSettings} was called. */
+    public Volume describe(VolumeRef volume, CallOptions options) {
+        return placement.describe(volume, options);
+    }
+
     /** Makes the next write read the settings of a volume anew. */
     public void forgetSettings(String volume) {
         placement.forget(volume);
