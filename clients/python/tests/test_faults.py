@@ -15,7 +15,7 @@ import urllib.parse
 import uuid
 from unittest import mock
 
-from moorage import KVStore, MoorageError
+from moorage import KVStore, MoorageError, _calls, _connection
 
 SEEDS = [int(seed) for seed in os.environ.get("MOORAGE_SEEDS", "1").split()]
 PAGES = [
@@ -73,6 +73,7 @@ class Gateway(socketserver.ThreadingTCPServer):
                     connection.close()
                     return result
 
+                forward.headers = headers
                 return forward
 
         super().__init__(("127.0.0.1", 0), Handler)
@@ -230,3 +231,53 @@ class FaultsTest(unittest.TestCase):
         ):
             kv.delete(self.key)
         self.assertEqual((raised.exception.code, raised.exception.may_have_taken_effect), ("slow-down", True))
+
+    def test_a_silent_put_is_repeated_unless_a_byte_limit_explains_the_silence(self):
+        for rate in (1000, 0):
+            with self.subTest(rate=rate):
+                self.assertEqual(self.attempts_of_silent_put(rate) == 1, rate > 0)
+
+    def attempts_of_silent_put(self, rate):
+        """The put is answered only after the client has asked for its limits; without one, only its repetition is."""
+        asked, attempts = threading.Event(), []
+        limits = {"rateLimits": {"bytesPerSecond": rate}}
+
+        def answer(forward):
+            attempts.append(forward)
+            return [message(*forward())] if asked.wait(60) and (rate or len(attempts) > 1) else []
+
+        def attempt(calls, method, *arguments):
+            if method != "GET":
+                return real(calls, method, *arguments)
+            asked.set()
+            _connection.MAX_SILENCE_SECONDS = 60
+            return limits
+
+        real = _calls.Calls._attempt
+        with (
+            mock.patch.object(_connection, "MAX_SILENCE_SECONDS", 0.2),
+            mock.patch.object(_calls.Calls, "_attempt", attempt),
+            Gateway(answer) as gateway,
+            KVStore(gateway.url, timeout=60) as kv,
+        ):
+            kv.put(self.key, "x" * 5000)
+        return len(attempts)
+
+    def test_a_busy_volume_frees_the_number_of_a_write(self):
+        refusals = [{"detail": "no leader"}, {"reason": "volume-busy"}, {"detail": "volume 'kv' is a clone that"}]
+        numbers = []
+
+        def answer(forward):
+            numbers.append(forward.headers["X-Moorage-Session"])
+            if not refusals:
+                return [message(*forward())]
+            problem = {"type": "https://moorage.io/problems/unavailable", **refusals.pop(0)}
+            return [message(503, json.dumps(problem).encode())]
+
+        with Gateway(answer) as gateway, KVStore(gateway.url) as kv:
+            kv.put(self.key, "one")
+        self.assertEqual([numbers.index(each) for each in numbers[:4]], [0, 0, 2, 3])
+
+    def test_a_wrong_path_is_no_missing_key(self):
+        with KVStore(os.environ["MOORAGE_API"] + "/moorage") as kv:
+            self.assertRaisesRegex(MoorageError, "check the url", kv.get, self.key)

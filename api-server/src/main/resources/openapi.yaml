@@ -1091,6 +1091,7 @@ components:
         currentVersion: {type: string}
         horizon: {type: string}
         mayHaveTakenEffect: {type: boolean}
+        reason: {type: string, description: 'A finer code for some errors: no-route or volume-busy'}
     Node:
       x-record: NodeStatus
       type: object
@@ -1318,7 +1319,7 @@ components:
       properties: {name: {type: string}, items: {type: array, items: {$ref: '#/components/schemas/Snapshot'}}, failed: {type: array, items: {type: object, properties: {volume: {type: string}, detail: {type: string}}}}}
     StateDifference: {x-record: StateDifference, type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/Difference'}}, truncated: {type: boolean}, next: {type: string}}}
     StateRestoreResult: {x-record: StateRestore.Result, type: object, properties: {added: {type: integer}, changed: {type: integer}, removed: {type: integer}, undoSnapshot: {type: [string, 'null']}}}
-    FileBatch: {x-record: FileBatch, type: object, additionalProperties: false, properties: {files: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/BatchFile'}}, once: {type: boolean, description: Demands X-Moorage-Session}}}
+    FileBatch: {x-record: FileBatch, type: object, additionalProperties: false, properties: {files: {type: array, maxItems: 256, items: {$ref: '#/components/schemas/BatchFile'}}, once: {type: boolean, description: Demands X-Moorage-Session}, positions: {type: array, items: {type: integer, minimum: 0, maximum: 255}, description: The position of each file in the first batch that had this number of X-Moorage-Session}}}
     FileParts: {x-record: FileParts, type: object, additionalProperties: false, properties: {versions: {type: array, minItems: 1, maxItems: 10000, items: {type: string}}}}
     FilePartsStep: {x-record: FileParts.Step, type: object, properties: {upload: {type: string}, version: {type: string}}}
     FileBatchResults:

@@ -31,8 +31,15 @@ _FINAL_OF_GATEWAY = {400, 401, 403, 411, 413, 414, 431}
 # Each copy of a request gets these refusals: they depend on the request alone, or the group remembers them.
 _CERTAIN_STATUSES = {400, 401, 403, 404, 405, 409, 412, 413, 415, 421}
 _CERTAIN_CODES = {"locked", "quota-exceeded"}
-# Refusals that pass, but that the group remembers for the number of the write.
-_REMEMBERED = re.compile("is being restored to an earlier state|is a clone")
+# The reason of a refusal that passes, but that the group remembers for the number of the write.
+_VOLUME_BUSY = "volume-busy"
+# Servers of former releases send no reason, but these words.
+_FORMER_VOLUME_BUSY = re.compile("' is (being restored to an earlier state|a clone )")
+# A rate limit does not delay a shorter body for long.
+_MIN_PACED_BYTES = 1024
+# About so many transfers can share a limit before the server refuses more.
+_MAX_TRANSFERS = 32
+_INQUIRY_SECONDS = 3.0
 
 
 class _Session:
@@ -203,7 +210,9 @@ class Calls:
                 **headers,
             }
             has_left = True
-            response = connection.exchange(method, self._base + path, content, headers, deadline)
+            response = connection.exchange(
+                method, self._base + path, content, headers, deadline, lambda: self._pacing_seconds(content, deadline)
+            )
             answer = self._judge(response, request_id, fields)
             if len(idle.connections) < _MAX_IDLE:
                 idle.connections.append(connection)
@@ -222,6 +231,24 @@ class Calls:
         finally:
             if connection is not None:
                 connection.close()
+
+    def _pacing_seconds(self, content: bytes | None, deadline: float) -> float:
+        """Asks the server how long its byte limits can delay a body; 0 if there are none, or it does not answer.
+
+        The network's buffers take the whole body at once, so a server that reads it slowly seems to hang.
+        """
+        if content is None or len(content) < _MIN_PACED_BYTES:
+            return 0.0
+        # Only the server knows which of the user's volumes holds the keys.
+        for path in ("/storage/whoami", "/storage/volumes"):
+            try:
+                answer = self._attempt("GET", path, None, {}, set(), min(deadline, time.monotonic() + _INQUIRY_SECONDS))
+            except _Failure as e:
+                return deadline - time.monotonic() if e.error.code == "rate-limited" else 0.0
+            rates = [(each.get("rateLimits") or {}).get("bytesPerSecond") for each in answer.get("items", [answer])]
+            if any(rates):
+                return len(content) * _MAX_TRANSFERS / min(float(rate) for rate in rates if rate)
+        return 0.0
 
     def _judge(self, response: Response, request_id: str, fields: set[str]) -> dict[str, Any]:
         """Returns the body of Moorage's answer to this request if that is a success, and else raises _Failure."""
@@ -268,13 +295,16 @@ def _refusal(response: Response, problem: dict[str, Any]) -> _Failure:
     status = response.status
     code = problem["type"][len(_PROBLEM_TYPE) :]
     detail = str(problem.get("detail", f"HTTP status {status}"))
+    if problem.get("reason") == "no-route":
+        code, detail = "no-route", f"the server does not serve {problem.get('instance')}: {detail}; check the url"
     is_in_doubt = bool(problem.get("mayHaveTakenEffect")) or status == 500
     failure = _Failure(
         MoorageError(detail, status, code, is_in_doubt), status not in _RETRIED or code == "outcome-unknown"
     )
     # The server names the port from which it got the request.
     is_direct = response.headers.get("X-Moorage-Answer") == str(response.local_port)
-    failure.frees_number = is_direct or _REMEMBERED.search(detail) is not None
+    is_busy = problem["reason"] == _VOLUME_BUSY if "reason" in problem else bool(_FORMER_VOLUME_BUSY.search(detail))
+    failure.frees_number = is_direct or is_busy
     is_certain = (status in _CERTAIN_STATUSES and code != "length-mismatch") or code in _CERTAIN_CODES
     failure.may_be_of_copy = not failure.frees_number and not is_certain
     return failure

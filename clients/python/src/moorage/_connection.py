@@ -13,7 +13,7 @@ import socket
 import ssl
 import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
 # An attempt ends after this time without a byte, so that a server that hangs does not use up the whole timeout.
@@ -32,11 +32,11 @@ class Response(NamedTuple):
     local_port: int
 
 
-def _seconds_until(deadline: float) -> float:
+def _seconds_until(deadline: float, most: float | None = None) -> float:
     left = deadline - time.monotonic()
     if left <= 0:
         raise TimeoutError("timed out")
-    return min(left, MAX_SILENCE_SECONDS)
+    return min(left, MAX_SILENCE_SECONDS if most is None else most)
 
 
 def _resolve(host: str, port: int, deadline: float) -> Sequence[tuple[Any, ...]]:
@@ -85,26 +85,36 @@ def _connect(host: str, port: int, avoided: object, deadline: float) -> socket.s
 class _TimedSocket(io.RawIOBase):
     """What http.client needs of a socket, for one exchange. Closing it leaves the socket open."""
 
-    def __init__(self, sock: socket.socket, deadline: float):
+    def __init__(self, sock: socket.socket, deadline: float, extra_silence: Callable[[], float]):
         super().__init__()
         self._sock = sock
         self._deadline = deadline
+        self._extra_silence = extra_silence
+
+    def _transfer(self, move: Callable[[Any], int], buffer: Any) -> int:
+        self._sock.settimeout(_seconds_until(self._deadline))
+        try:
+            return move(buffer)
+        except socket.timeout:
+            seconds = self._extra_silence()
+            if seconds <= 0:
+                raise
+        self._sock.settimeout(_seconds_until(self._deadline, seconds))
+        return move(buffer)
 
     def sendall(self, data: bytes) -> None:
         rest = memoryview(data)
         while rest:
-            self._sock.settimeout(_seconds_until(self._deadline))
-            rest = rest[self._sock.send(rest[:_SEND_BYTES]) :]
+            rest = rest[self._transfer(self._sock.send, rest[:_SEND_BYTES]) :]
 
     def makefile(self, _mode: str) -> io.BufferedIOBase:
-        return io.BufferedReader(_TimedSocket(self._sock, self._deadline))
+        return io.BufferedReader(_TimedSocket(self._sock, self._deadline, self._extra_silence))
 
     def readable(self) -> bool:
         return True
 
     def readinto(self, buffer: Any) -> int:
-        self._sock.settimeout(_seconds_until(self._deadline))
-        return self._sock.recv_into(buffer)
+        return self._transfer(self._sock.recv_into, buffer)
 
 
 class Connection:
@@ -126,12 +136,19 @@ class Connection:
         self._sock = tls.wrap_socket(self._sock, server_hostname=self._host)
 
     def exchange(
-        self, method: str, path: str, content: bytes | None, headers: dict[str, str], deadline: float
+        self,
+        method: str,
+        path: str,
+        content: bytes | None,
+        headers: dict[str, str],
+        deadline: float,
+        extra_silence: Callable[[], float],
     ) -> Response:
+        """After the usual silence, calls extra_silence for the seconds that the server may stay silent beyond it."""
         local_port = self._sock.getsockname()[1]
         protocol = http.client.HTTPConnection(self._host, self._port)
         protocol.default_port = 443 if isinstance(self._sock, ssl.SSLSocket) else 80
-        protocol.sock = _TimedSocket(self._sock, deadline)
+        protocol.sock = _TimedSocket(self._sock, deadline, extra_silence)
         protocol.request(method, path, content, headers)
         with protocol.getresponse() as response:
             body = response.read(min(response.length or _MAX_ANSWER_BYTES, _MAX_ANSWER_BYTES))

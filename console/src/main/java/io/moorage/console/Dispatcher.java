@@ -59,7 +59,7 @@ public final class Dispatcher implements ConsoleHost.Pages {
         String name = path.substring(ROOT.length());
         if (name.contains("/")) {
             // The relative URLs of an error page would lead nowhere.
-            throw Problem.notFound("the console has no such page");
+            throw Problem.noRoute("the console has no such page");
         }
         try {
             dispatch(visit, name);

@@ -15,8 +15,8 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class ChangeWatch implements AutoCloseable {
-    /** Below the minute after which proxies commonly end a silent request. */
-    private static final Duration MAX_WAIT = Duration.ofSeconds(20);
+    /** Below the 15 s after which Envoy ends a request by default. */
+    private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
     /** Fetches the changes after a position, and waits if there are none. It fails if that takes longer than the wait and the slack. */
     interface Feed {

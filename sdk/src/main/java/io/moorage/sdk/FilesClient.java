@@ -112,24 +112,28 @@ public final class FilesClient {
     }
 
     /**
-     * Stores many small files with one request. Each has a result of its own, and takes effect once. With a server of a former release, the
-     * request is repeated only if it cannot have taken effect.
+     * Stores many small files with one request. Each has a result of its own, and takes effect once. Files that a rate limit refuses are
+     * sent again, unless the retry time is zero. With a server of a former release, the request is repeated only if it cannot have taken effect.
      */
     public List<FileBatch.Result> putAll(List<FileBatch.Item> files) {
         ApiRequest request = view.request("POST", "/batch");
-        return inSteps(request.json(new FileBatch(files, true)), () -> request.json(new FileBatch(files)), response -> {
+        ApiClient.Reader<List<FileBatch.Result>> reader = response -> {
             List<FileBatch.Result> results =
                     ApiClient.parse(response, FileBatch.Results.class).results();
             return response.mayBeRepetition()
                     ? results.stream().map(FileBatch.Result::ofRepetition).toList()
                     : results;
-        });
+        };
+        return inSteps(
+                () -> http.putBatch(request.onceInStepsIn(view.volume()), files, reader),
+                () -> request.json(new FileBatch(files)),
+                reader);
     }
 
     /** Sends a write of several commands. Former releases refuse its numbered form, and would carry out each copy of the plain one. */
-    private <T> T inSteps(ApiRequest numbered, Supplier<ApiRequest> plain, ApiClient.Reader<T> reader) {
+    private <T> T inSteps(Supplier<T> numbered, Supplier<ApiRequest> plain, ApiClient.Reader<T> reader) {
         try {
-            return http.callNew(numbered.onceInStepsIn(view.volume()), false, reader);
+            return numbered.get();
         } catch (ApiException.Unavailable e) {
             if (!e.code().equals(ApiException.FORMER_RELEASE) || e.mayHaveTakenEffect()) {
                 throw e;
@@ -147,10 +151,13 @@ public final class FilesClient {
         }
     }
 
-    /** Streams a file to a path, which it replaces when all bytes have arrived. A replaced file keeps its permissions. */
+    /**
+     * Streams a file to a path, which it replaces when all bytes have arrived. A replaced file keeps its permissions. A pipe, a device or
+     * /dev/stdout is not replaced, but gets the bytes as they arrive.
+     */
     public void get(String key, Path target) {
         try (FileStream in = open(key)) {
-            LocalFiles.replace(target, in);
+            LocalFiles.write(target, in);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -266,10 +273,12 @@ public final class FilesClient {
 
     private long deleteBelow(String prefix) {
         ApiRequest request = request("DELETE", prefix).maxSilence(TREE_SILENCE);
+        ApiClient.Reader<FileListing.Deleted> reader = response -> ApiClient.parse(response, FileListing.Deleted.class);
         return inSteps(
-                        request.query("recursive", "once"),
+                        () -> http.callNew(
+                                request.query("recursive", "once").onceInStepsIn(view.volume()), false, reader),
                         () -> request.query("recursive", true),
-                        response -> ApiClient.parse(response, FileListing.Deleted.class))
+                        reader)
                 .deleted();
     }
 

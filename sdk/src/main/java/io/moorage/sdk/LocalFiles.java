@@ -2,6 +2,7 @@ package io.moorage.sdk;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -18,18 +19,49 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
-/** Writes downloads to this machine. */
+/**
+ * Writes downloads to this machine.
+ *
+ * @deprecated Internal to Moorage. Applications use {@link FilesClient#get}.
+ */
+@Deprecated
 @NullMarked
-final class LocalFiles {
+public final class LocalFiles {
+    /** These name an open file of the process, which the shell may have redirected to a regular file. */
+    private static final Pattern DESCRIPTOR = Pattern.compile("/dev/std(out|err)|/(dev|proc/[^/]+)/fd/\\d+");
+
     private static final FileAttribute<Set<PosixFilePermission>> PRIVATE =
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
 
     private LocalFiles() {}
 
+    /** Whether a path leads to a pipe, a device or an open file descriptor. A download must not replace those. */
+    public static boolean isStream(Path path) {
+        return DESCRIPTOR.matcher(path.toAbsolutePath().normalize().toString()).matches()
+                || (Files.exists(path) && !Files.isRegularFile(path) && !Files.isDirectory(path));
+    }
+
+    /** Opens a path for which {@link #isStream} holds. Blocks until a pipe has a reader. */
+    public static OutputStream openStream(Path path) throws IOException {
+        return Files.newOutputStream(
+                path, Files.isRegularFile(path) ? StandardOpenOption.APPEND : StandardOpenOption.WRITE);
+    }
+
+    static void write(Path path, InputStream content) throws IOException {
+        if (isStream(path)) {
+            try (OutputStream out = openStream(path)) {
+                content.transferTo(out);
+            }
+        } else {
+            replace(path, content);
+        }
+    }
+
     /** Replaces or creates a file atomically. At no time may more users read the new content than could read the old. */
-    static void replace(Path path, InputStream content) throws IOException {
+    private static void replace(Path path, InputStream content) throws IOException {
         Path target = Files.isSymbolicLink(path) && Files.exists(path) ? path.toRealPath() : path;
         Path partial = target.toAbsolutePath().resolveSibling(".moorage-" + UUID.randomUUID());
         Optional<PosixFileAttributes> old = attributesOf(target);

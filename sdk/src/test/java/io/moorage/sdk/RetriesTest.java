@@ -12,6 +12,7 @@ import io.moorage.sdk.http.AnswerOrigin;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.model.FileBatch;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -414,5 +415,42 @@ class RetriesTest {
         }
         assertThat(headers("Host")).containsOnly("my_store:8000");
         assertThat(headers("Proxy-Authorization")).containsExactly(null, "Basic YTpi");
+    }
+
+    private static HttpHandler relayedProblem(int status, String code, String members) {
+        return exchange -> {
+            exchange.getResponseHeaders().add(AnswerOrigin.HEADER, "1");
+            answer(status, "{\"type\":\"https://moorage.io/problems/" + code + "\"," + members + "}")
+                    .handle(exchange);
+        };
+    }
+
+    @Test
+    void reasonDecidesAndElseTheTextOfAFormerServer() {
+        script.addAll(List.of(
+                relayedProblem(503, "unavailable", "\"detail\":\"no leader\""),
+                relayedProblem(503, "unavailable", "\"detail\":\"reworded\",\"reason\":\"volume-busy\""),
+                relayedProblem(503, "unavailable", "\"detail\":\"volume 'v' is a clone that is not complete yet\""),
+                answer(200, WRITTEN)));
+        api.keys("v").put("k", "a");
+        List<String> numbers = headers("X-Moorage-Session");
+        assertThat(numbers.subList(1, 4)).startsWith(numbers.get(0)).doesNotHaveDuplicates();
+
+        for (String members : List.of("\"reason\":\"no-route\"", "\"detail\":\"no route has this path\"")) {
+            script.add(relayedProblem(404, "not-found", members));
+            assertThatThrownBy(() -> api.keys("v").get("k"))
+                    .isInstanceOf(ApiException.Invalid.class)
+                    .hasMessageContaining("check the URL");
+        }
+    }
+
+    @Test
+    void batchThatALimitNeverAdmitsFails() {
+        script.add(answer(200, "{\"results\":[{\"key\":\"k\",\"status\":429}]}"));
+        FilesClient files = api.retryingFor(Duration.ofSeconds(1)).files("v");
+        assertThatThrownBy(() -> files.putAll(List.of(new FileBatch.Item("k", "", null, null, null, null))))
+                .isInstanceOfSatisfying(
+                        ApiException.Unavailable.class,
+                        e -> assertThat(e.mayHaveTakenEffect()).isTrue());
     }
 }

@@ -47,6 +47,7 @@ class WatchAndLeaseProperties {
     void watchThatFailsAndIsReplacedReturnsEachChangeOnce(@ForAll long seed) {
         Random random = new Random(seed);
         ChangeWatch.Feed feed = (position, wait, slack) -> {
+            assertThat(wait).as("well within a gateway's timeout of 15 s").isLessThanOrEqualTo(Duration.ofSeconds(10));
             if (random.nextInt(4) == 0) {
                 throw ApiException.unavailable("away", null);
             }

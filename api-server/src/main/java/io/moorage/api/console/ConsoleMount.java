@@ -49,9 +49,8 @@ public final class ConsoleMount {
                         "the console needs the StorageCluster, which the Kubernetes API has not listed yet; retry"))
                 .hasConsole();
         if (!isOn) {
-            throw Problem.notFound(
-                    "the console is turned off: spec.api.console.enabled of the StorageCluster is false");
+            throw Problem.noRoute("the console is turned off: spec.api.console.enabled of the StorageCluster is false");
         }
-        return pages.get().orElseThrow(() -> Problem.notFound("the console is not part of this build"));
+        return pages.get().orElseThrow(() -> Problem.noRoute("the console is not part of this build"));
     }
 }

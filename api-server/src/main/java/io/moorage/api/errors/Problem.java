@@ -4,6 +4,7 @@ import io.javalin.http.Context;
 import io.moorage.client.BodyLengthException;
 import io.moorage.client.MoorageException;
 import io.moorage.client.kv.AnswerLostException;
+import io.moorage.protocol.BusyVolume;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.sdk.model.ProblemDocument;
@@ -22,6 +23,7 @@ public final class Problem extends HttpError {
     private Long currentVersion;
     private Long horizon;
     private Boolean mayHaveTakenEffect;
+    private String reason;
 
     /** @param code kebab-case, the end of the problem's type */
     public Problem(int status, String code, String detail) {
@@ -35,6 +37,13 @@ public final class Problem extends HttpError {
 
     public static Problem notFound(String detail) {
         return new Problem(404, "not-found", detail);
+    }
+
+    /** The response to a path that this server does not serve. */
+    public static Problem noRoute(String detail) {
+        Problem problem = notFound(detail);
+        problem.reason = ProblemDocument.NO_ROUTE;
+        return problem;
     }
 
     /** The response to a failure of the cluster. */
@@ -57,6 +66,10 @@ public final class Problem extends HttpError {
         }
         if (e.code() == ErrorCode.ERROR_CODE_COMPACTED && e.currentVersion() > 0) {
             problem.horizon = e.currentVersion();
+        }
+        if (e.code() == ErrorCode.ERROR_CODE_UNAVAILABLE
+                && BusyVolume.namedIn(detail).isPresent()) {
+            problem.reason = ProblemDocument.VOLUME_BUSY;
         }
         if (e.mayHaveTakenEffect()) {
             problem.mayHaveTakenEffect = true;
@@ -127,6 +140,7 @@ public final class Problem extends HttpError {
                 requestId,
                 currentVersion,
                 horizon,
-                mayHaveTakenEffect);
+                mayHaveTakenEffect,
+                reason);
     }
 }

@@ -60,7 +60,7 @@ public final class BatchWrites {
             if (Objects.requireNonNullElse(sent.once(), false)) {
                 FileWrites.requireSession(exchange, "once");
             }
-            Batch batch = new Batch(exchange, BatchFile.of(sent));
+            Batch batch = new Batch(exchange, BatchFile.of(sent), sent.positions());
             batch.store();
             exchange.json(200, new FileBatch.Results(batch.results()));
         });
@@ -73,6 +73,19 @@ public final class BatchWrites {
                 throw Problem.invalid(
                         name + " does not apply to a batch, which replaces its files; store each file with a PUT");
             }
+        }
+    }
+
+    /** Two files at one position would count as repetitions of each other. */
+    private static void checkPositions(HttpExchange exchange, List<Integer> positions, int files) {
+        FileWrites.requireSession(exchange, "positions");
+        long valid = positions.stream()
+                .filter(each -> each != null && each >= 0 && each < BatchFile.MAX_FILES)
+                .distinct()
+                .count();
+        if (positions.size() != files || valid != files) {
+            throw Problem.invalid("positions must have a different number from 0 to " + (BatchFile.MAX_FILES - 1)
+                    + " for each of the " + files + " files");
         }
     }
 
@@ -100,13 +113,18 @@ public final class BatchWrites {
         private final CallOptions call;
         private final Map<String, Item> items = new LinkedHashMap<>();
 
-        Batch(HttpExchange exchange, List<BatchFile> files) {
+        Batch(HttpExchange exchange, List<BatchFile> files, @Nullable List<Integer> positions) {
+            if (positions != null) {
+                checkPositions(exchange, positions, files.size());
+            }
             this.exchange = exchange;
             this.volume = exchange.pathParam("volume");
             this.call = exchange.onceInSteps(exchange.callOptions());
             for (BatchFile file : files) {
                 BatchedRequest request = new BatchedRequest(exchange, "PUT", volume, file.key());
-                items.put(file.key(), new Item(file, request, items.size()));
+                items.put(
+                        file.key(),
+                        new Item(file, request, positions == null ? items.size() : positions.get(items.size())));
             }
         }
 

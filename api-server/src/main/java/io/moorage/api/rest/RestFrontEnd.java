@@ -108,9 +108,12 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
                             : context -> pipeline.handle(
                                     context, route.path(), route.traffic(), exchange -> handle(exchange, route)));
         }
-        javalin.routes.error(404, "*", context -> unmatched(context, "not-found", "no route has this path"));
+        javalin.routes.error(404, "*", context -> unmatched(context, Problem.noRoute("no route has this path")));
         javalin.routes.error(
-                405, "*", context -> unmatched(context, "method-not-allowed", "this path does not support the method"));
+                405,
+                "*",
+                context -> unmatched(
+                        context, new Problem(405, "method-not-allowed", "this path does not support the method")));
     }
 
     private void handle(HttpExchange exchange, Route route) throws IOException {
@@ -145,9 +148,9 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
                 && exchange.header("Accept").contains("text/html");
     }
 
-    private void unmatched(Context context, String code, String detail) {
+    private void unmatched(Context context, Problem problem) {
         if (!RequestPipeline.isHandled(context)) {
-            new Problem(context.statusCode(), code, detail).write(context, assignRequestId(context));
+            problem.write(context, assignRequestId(context));
         }
     }
 

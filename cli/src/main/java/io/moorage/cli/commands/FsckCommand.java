@@ -7,6 +7,7 @@ import io.moorage.cli.Units;
 import io.moorage.protocol.ByteSize;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.CheckReport;
+import io.moorage.sdk.model.ProblemDocument;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -128,7 +129,7 @@ public final class FsckCommand extends CliCommand {
                 }
             } while (part.truncated());
         } catch (ApiException e) {
-            if (!Failure.of(e).problem().equals("not-found")) {
+            if (!e.code().equals(ProblemDocument.NO_ROUTE)) {
                 throw e;
             }
             return List.of("the contents were not read, because the API server runs an earlier release; use --quick");

@@ -8,8 +8,10 @@ import io.moorage.cli.files.Progress;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.Transfers;
+import io.moorage.sdk.LocalFiles;
 import io.moorage.sdk.MoorageApi;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,7 +41,7 @@ public final class GetCommand extends CliCommand {
             paramLabel = "TARGET",
             arity = "0..1",
             defaultValue = ".",
-            description = "file, directory, or - for standard output (default: ${DEFAULT-VALUE})")
+            description = "file, directory, pipe, device, or - for standard output (default: ${DEFAULT-VALUE})")
     private String target;
 
     @Mixin
@@ -50,7 +52,7 @@ public final class GetCommand extends CliCommand {
         RemotePath from = RemotePath.parseSource(source, session);
         options.check();
         MoorageApi api = session.client();
-        if (target.equals("-")) {
+        if (target.equals("-") || target.equals("/dev/stdout")) {
             Download download = new Download(api, new Progress(session.console(), "get", false), options.verify);
             download.toStream(from, download.find(from), session.console().bytes());
             return ExitCode.DONE;
@@ -72,8 +74,15 @@ public final class GetCommand extends CliCommand {
             } else {
                 RemoteFiles.Entry entry = download.find(from);
                 progress.expect(entry.size());
-                download.toFile(
-                        from, entry, intoTarget || Files.isDirectory(to) ? Download.inDirectory(to, from) : to, owners);
+                if (intoTarget || Files.isDirectory(to)) {
+                    download.toFile(from, entry, Download.inDirectory(to, from), owners);
+                } else if (LocalFiles.isStream(to)) {
+                    try (OutputStream out = LocalFiles.openStream(to)) {
+                        download.toStream(from, entry, out);
+                    }
+                } else {
+                    download.toFile(from, entry, to, owners);
+                }
                 transfers.addDone(entry.size());
             }
             Duration elapsed = progress.elapsed();

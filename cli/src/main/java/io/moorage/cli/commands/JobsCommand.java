@@ -11,6 +11,7 @@ import io.moorage.protocol.ByteSize;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.JobInfo;
+import io.moorage.sdk.model.ProblemDocument;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -89,7 +90,7 @@ public final class JobsCommand extends CliCommand {
         try {
             return client.cluster().jobs(volume, kind, all);
         } catch (ApiException e) {
-            throw e.code().equals("not-found")
+            throw e.code().equals(ProblemDocument.NO_ROUTE) || e.code().equals("not-found")
                     ? e.withMessage(
                             client.http().url()
                                     + " does not list jobs; upgrade the cluster, or name its port for administration with --api")

@@ -1,12 +1,12 @@
 package io.moorage.sdk.http;
 
+import io.moorage.sdk.model.ProblemDocument;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.NullMarked;
@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class ApiCall<T> {
     private static final int MAX_PROBLEM_BYTES = 64 << 10;
-    private static final long SLEEP_SLICE_MS = 100;
 
     /** Every copy of a request gets these refusals. */
     private static final Set<String> OF_EVERY_COPY = Set.of(
@@ -35,6 +34,7 @@ final class ApiCall<T> {
             "misdirected-request",
             "volume-not-found",
             "not-mountable",
+            ProblemDocument.NO_ROUTE,
             ApiException.FORMER_RELEASE);
 
     /** The group decides these, and gives every copy of a numbered write the same result. */
@@ -49,12 +49,6 @@ final class ApiCall<T> {
             "read-only",
             "mounted-exclusively");
 
-    /** Temporary refusals that a group remembers. It would repeat them for the same number. */
-    private static final Pattern REMEMBERED = Pattern.compile("' is (being restored to an earlier state|a clone )");
-
-    /** How former releases report a missing snapshot, with the code of a missing key. */
-    private static final Pattern NO_SNAPSHOT = Pattern.compile("volume '[^']*' has no snapshot '");
-
     /** The server that a request needs. */
     enum Server {
         ANY_RELEASE,
@@ -62,6 +56,8 @@ final class ApiCall<T> {
         CURRENT,
         /** The call is retried at a server of a former release. */
         AWAITS_CURRENT,
+        /** Any release. A gateway's 404 is not retried, because the gateway need not pass this path on. */
+        IF_ROUTED,
         /** Not Moorage. */
         OTHER
     }
@@ -100,6 +96,9 @@ final class ApiCall<T> {
     }
 
     T run(WriteSessions sessions) {
+        if (expected != Server.OTHER) {
+            history.paths.check(client, request);
+        }
         if (request.sessionScope().isEmpty()) {
             return retry();
         }
@@ -113,7 +112,14 @@ final class ApiCall<T> {
         }
     }
 
-    private T retry() {
+    /** Sends the request with the present number of a session. {@code isRepeated} says that an earlier call has used that number. */
+    T runIn(WriteSessions.Session numbered, boolean isRepeated) {
+        session = numbered;
+        isInDoubt = isRepeated;
+        return retry();
+    }
+
+    T retry() {
         while (true) {
             checkWanted();
             settings.guard().check(request, isInDoubt);
@@ -219,10 +225,13 @@ final class ApiCall<T> {
         if (error.isForeign() && (isDamaged || response.origin() == AnswerOrigin.OTHER_REQUEST)) {
             throw new IOException(isDamaged ? "the answer is incomplete" : "the answer belongs to another request");
         }
-        boolean lacksSnapshot = error.code().equals("not-found")
-                && request.path().contains("snapshot=")
-                && NO_SNAPSHOT.matcher(error.getMessage()).lookingAt();
-        return lacksSnapshot ? error.withCode("snapshot-not-found") : error;
+        if (error.hasReason(ProblemDocument.NO_ROUTE)) {
+            return error.withCode(ProblemDocument.NO_ROUTE)
+                    .withMessage(
+                            client.url() + " does not serve " + error.problem().instance() + ": " + error.getMessage()
+                                    + "; check the URL, and the release of the server");
+        }
+        return FormerErrors.lacksSnapshot(request, error) ? error.withCode("snapshot-not-found") : error;
     }
 
     /** Returns an error that is worth a retry, and throws others. */
@@ -266,7 +275,9 @@ final class ApiCall<T> {
                     refusal.getMessage() + "; " + settings.hints().forbidden()));
         }
         boolean isFormer = !isDirect && response.origin() != AnswerOrigin.RELAYED;
-        if (isFormer && refusal.code().equals("invalid-argument") && expected != Server.ANY_RELEASE) {
+        if (isFormer
+                && refusal.code().equals("invalid-argument")
+                && (expected == Server.CURRENT || expected == Server.AWAITS_CURRENT)) {
             if (expected == Server.CURRENT) {
                 throw last(ApiException.formerRelease(server.url()));
             }
@@ -277,8 +288,7 @@ final class ApiCall<T> {
         }
         if (session != null
                 && !isInDoubt
-                && ((isDirect && !mayBeCopied)
-                        || REMEMBERED.matcher(refusal.getMessage()).find())) {
+                && ((isDirect && !mayBeCopied) || refusal.hasReason(ProblemDocument.VOLUME_BUSY))) {
             session.advance();
         }
         return refusal;
@@ -301,7 +311,9 @@ final class ApiCall<T> {
                 && status != 429
                 && history.origin == AnswerOrigin.UNKNOWN
                 && !settings.waitsForFirstAnswer();
-        if (isWrongAddress || !(page instanceof ApiException.Unavailable)) {
+        if (isWrongAddress
+                || (status == 404 && expected == Server.IF_ROUTED)
+                || !(page instanceof ApiException.Unavailable)) {
             throw last(page);
         }
         return page;
@@ -354,13 +366,7 @@ final class ApiCall<T> {
         if (millis.isEmpty() || !request.body().isRepeatable()) {
             throw last(failure);
         }
-        try {
-            for (long left = millis.getAsLong(); left > 0 && !client.isClosed(); left -= SLEEP_SLICE_MS) {
-                Thread.sleep(Math.min(left, SLEEP_SLICE_MS));
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        client.sleep(millis.getAsLong());
     }
 
     /** Marks the error that ends the call. A group's refusal of a numbered write is the result of all its attempts. */

@@ -3,6 +3,7 @@ package io.moorage.sdk.http;
 import com.fasterxml.jackson.core.JsonParseException;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JavaType;
+import io.moorage.sdk.model.FileBatch;
 import io.moorage.sdk.model.Items;
 import io.moorage.sdk.model.Wire;
 import java.io.EOFException;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class ApiClient implements AutoCloseable {
 
     private static final int MAX_JSON_BYTES = 256 << 20;
+    private static final long SLEEP_SLICE_MS = 100;
     private static final Duration LOOKUP_TIME = Duration.ofSeconds(2);
 
     /** A successful response. Status 202 means that the server has accepted a change which is not in effect yet. */
@@ -45,6 +47,7 @@ public final class ApiClient implements AutoCloseable {
     /** What a client and its views have learnt of the servers. */
     static final class History {
         final AtomicLong successes = new AtomicLong();
+        final PathCheck paths = new PathCheck();
 
         /** By anything, also by a gateway. */
         volatile boolean hasBeenAnswered;
@@ -142,6 +145,27 @@ public final class ApiClient implements AutoCloseable {
                 reader,
                 waitsForUpgrade ? ApiCall.Server.AWAITS_CURRENT : ApiCall.Server.CURRENT,
                 Duration.ZERO);
+    }
+
+    /**
+     * Stores a batch, and sends the files again that a rate limit refuses. Fails as {@link #callNew} does at a server of a former release.
+     *
+     * @param request numbered in steps, and without its body
+     * @deprecated Internal to Moorage. Applications use {@link io.moorage.sdk.FilesClient#putAll}.
+     */
+    @Deprecated
+    public List<FileBatch.Result> putBatch(
+            ApiRequest request, List<FileBatch.Item> files, Reader<List<FileBatch.Result>> reader) {
+        if (history.origin == AnswerOrigin.FORMER_RELEASE) {
+            throw ApiException.formerRelease(url());
+        }
+        history.paths.check(this, request);
+        WriteSessions.Session session = sessions.take(request.sessionScope());
+        try {
+            return new BatchRounds(this, request, session, files, reader).run();
+        } finally {
+            sessions.giveBack(request.sessionScope(), session);
+        }
     }
 
     /**
@@ -288,6 +312,17 @@ public final class ApiClient implements AutoCloseable {
 
     private <T> T call(ApiRequest request, Reader<T> reader, ApiCall.Server expected, Duration spent) {
         return new ApiCall<>(this, request, reader, expected, spent).run(sessions);
+    }
+
+    /** Pauses before a retry. Returns early if this client is closed, or the thread is interrupted. */
+    void sleep(long millis) {
+        try {
+            for (long left = millis; left > 0 && !isClosed(); left -= SLEEP_SLICE_MS) {
+                Thread.sleep(Math.min(left, SLEEP_SLICE_MS));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Whether this client is closed, or the one of which it is a view. */

@@ -31,7 +31,7 @@ public class ApiException extends RuntimeException {
         this.problem = problem;
     }
 
-    /** The request is wrong, or too large. */
+    /** The request or the URL of the client is wrong, or the request is too large. */
     public static final class Invalid extends ApiException {
         private static final long serialVersionUID = 1L;
 
@@ -206,7 +206,8 @@ public class ApiException extends RuntimeException {
                         sent.requestId().isEmpty() ? requestId : sent.requestId(),
                         sent.currentVersion(),
                         sent.horizon(),
-                        sent.mayHaveTakenEffect()),
+                        sent.mayHaveTakenEffect(),
+                        sent.reason() != null ? sent.reason() : FormerErrors.reasonOf(status, detail)),
                 null);
     }
 
@@ -235,7 +236,10 @@ public class ApiException extends RuntimeException {
                 };
             case 400, 405, 411, 413, 415, 416, 431 -> new Invalid(problem, cause);
             case 401, 403 -> new Denied(problem, cause);
-            case 404 -> new NotFound(problem, cause);
+            case 404 ->
+                problem.type().equals(MOORAGE + ProblemDocument.NO_ROUTE)
+                        ? new Invalid(problem, cause)
+                        : new NotFound(problem, cause);
             case 409, 423 -> new Conflict(problem, cause);
             case 410 -> new Compacted(problem, cause);
             case 412 -> new ConditionFailed(problem, cause);
@@ -284,7 +288,8 @@ public class ApiException extends RuntimeException {
                         problem.requestId(),
                         problem.currentVersion(),
                         problem.horizon(),
-                        mayHaveTakenEffect),
+                        mayHaveTakenEffect,
+                        problem.reason()),
                 getCause());
     }
 
@@ -306,6 +311,10 @@ public class ApiException extends RuntimeException {
     /** Whether an API server has sent this error, and not a gateway or this client. */
     public final boolean isFromMoorage() {
         return problem.type().startsWith(MOORAGE);
+    }
+
+    final boolean hasReason(String reason) {
+        return isFromMoorage() && reason.equals(problem.reason());
     }
 
     final boolean isForeign() {

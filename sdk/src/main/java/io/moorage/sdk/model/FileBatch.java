@@ -9,11 +9,17 @@ import org.jspecify.annotations.Nullable;
  * Up to 256 small files and directories that one request stores. A batch is not atomic.
  *
  * @param once demands that the server obeys X-Moorage-Session; one that cannot do so refuses this field
+ * @param positions repeats a part of a batch under its number in X-Moorage-Session: the position that each file had there, from 0
  */
 @NullMarked
 public record FileBatch(
         @Omitted @Nullable List<Item> files,
-        @Omitted @Nullable Boolean once) {
+        @Omitted @Nullable Boolean once,
+        @Omitted @Nullable List<Integer> positions) {
+    public FileBatch(@Nullable List<Item> files, @Nullable Boolean once) {
+        this(files, once, null);
+    }
+
     public FileBatch(@Nullable List<Item> files) {
         this(files, null);
     }

@@ -1,6 +1,7 @@
 package io.moorage.node.store;
 
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.BusyVolume;
 import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ContinueRestore;
@@ -251,8 +252,6 @@ final class LargeRestore {
     }
 
     static Refusal running(String volume) {
-        return Refusal.of(
-                ErrorCode.ERROR_CODE_UNAVAILABLE,
-                "volume '" + volume + "' is being restored to an earlier state; try again when that is complete");
+        return Refusal.of(ErrorCode.ERROR_CODE_UNAVAILABLE, BusyVolume.RESTORING.message(volume));
     }
 }

@@ -8,6 +8,7 @@ import io.moorage.node.kv.Transaction;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.BusyVolume;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.CloneProgress;
@@ -195,10 +196,7 @@ final class Volumes {
     }
 
     static Refusal stillCopying(String name) {
-        return Refusal.of(
-                ErrorCode.ERROR_CODE_UNAVAILABLE,
-                "volume '" + name + "' is a clone whose records are still being copied, and this operation needs"
-                        + " all of them; try again later");
+        return Refusal.of(ErrorCode.ERROR_CODE_UNAVAILABLE, BusyVolume.COPYING_CLONE.message(name));
     }
 
     /** Also returns an unfinished clone. @throws Refusal VOLUME_NOT_FOUND */
@@ -237,9 +235,7 @@ final class Volumes {
     }
 
     static Refusal unfinished(String name) {
-        return Refusal.of(
-                ErrorCode.ERROR_CODE_UNAVAILABLE,
-                "volume '" + name + "' is a clone that is not complete yet; try again when it is ready");
+        return Refusal.of(ErrorCode.ERROR_CODE_UNAVAILABLE, BusyVolume.UNFINISHED_CLONE.message(name));
     }
 
     Iterable<VolumeState> all() {
