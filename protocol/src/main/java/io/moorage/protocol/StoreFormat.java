@@ -89,8 +89,11 @@ public final class StoreFormat {
     /** A group keeps only the latest sessions with many results. */
     public static final int LARGE_SESSIONS = 15;
 
+    /** Open files without a name count for the quota of entries. */
+    public static final int UNNAMED_QUOTA = 16;
+
     /** The newest format that this build supports. */
-    public static final int NEWEST = 15;
+    public static final int NEWEST = 16;
 
     private StoreFormat() {}
 }

@@ -291,12 +291,18 @@ final class CallRunner {
                 "volume '" + mount.settings().volume() + "' is full: delete something or raise " + field));
     }
 
+    /** Whether the quota is known to have room for more entries. */
+    boolean hasRoomFor(long entries) {
+        LogProgress room = sender.progress();
+        return !room.hasFreeEntries() || reservedEntries + entries <= room.getFreeEntries();
+    }
+
     private void checkQuota(Change change) {
         LogProgress room = sender.progress();
         if (change.bytes > 0 && room.hasFreeBytes() && reservedBytes + change.bytes > room.getFreeBytes()) {
             throw quotaFull("quota.bytes");
         }
-        if (change.entries > 0 && room.hasFreeEntries() && reservedEntries + change.entries > room.getFreeEntries()) {
+        if (change.entries > 0 && !hasRoomFor(change.entries)) {
             throw quotaFull("quota.entries");
         }
     }

@@ -150,7 +150,9 @@ final class DeferredNames {
         boolean wasUnlinked = file.file().getUnlinked();
         Change change = new Change(calls.now(), file, directory);
         change.step.setLink(call);
-        change.entries = 1;
+        // From store format 16 on, a file without a name is counted already, and its name fits into a full volume.
+        change.isTentative = wasUnlinked && !calls.hasRoomFor(1);
+        change.entries = change.isTentative ? 0 : 1;
         change.bytes = wasUnlinked ? 0 : file.file().getSize();
         calls.log(caller, change, (record, outcome) -> {
             file.change(

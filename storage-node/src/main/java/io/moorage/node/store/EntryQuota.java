@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adds up what one command does to the quota of entries, before its first change. That quota counts every record that a user can make a
- * volume keep: current entries, the directories that a write creates above them, noncurrent versions and delete markers.
+ * volume keep: current entries, the directories that a write creates above them, noncurrent versions and delete markers. From store
+ * format 16 on, it also counts the files that mounts hold open without a name.
  *
  * <p>Unfinished uploads have an allowance of their own, so that one can replace a file of a full volume.
  *
@@ -107,16 +108,25 @@ final class EntryQuota {
         if (!fits()) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_QUOTA_EXCEEDED,
-                    "volume '" + volume.spec.getName() + "' holds " + (volume.entries + volume.noncurrentVersions)
+                    "volume '" + volume.spec.getName() + "' holds " + held()
                             + " of at most "
                             + volume.spec.getQuotaEntries() + " entries, and has no room for " + more
-                            + " more; directories, versions and delete markers count too: delete something or raise quota.entries");
+                            + " more; " + (unnamedFiles(context, volume) > 0 ? "open files without a name, " : "")
+                            + "directories, versions and delete markers count too: delete something or raise quota.entries");
         }
     }
 
     boolean fits() {
-        return !applies
-                || more <= Math.max(0, volume.spec.getQuotaEntries() - volume.entries - volume.noncurrentVersions);
+        return !applies || more <= Math.max(0, volume.spec.getQuotaEntries() - held());
+    }
+
+    private long held() {
+        return volume.entries + volume.noncurrentVersions + unnamedFiles(context, volume);
+    }
+
+    /** Returns how many open files without a name count for the quota. */
+    static int unnamedFiles(ApplyContext context, VolumeState volume) {
+        return context.format() < StoreFormat.UNNAMED_QUOTA ? 0 : context.leases.unnamedFiles(volume.id);
     }
 
     private boolean isVersioned() {

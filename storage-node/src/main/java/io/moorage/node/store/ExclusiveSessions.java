@@ -116,7 +116,7 @@ final class ExclusiveSessions {
         LogProgress progress = session.getExclusion().getProgress();
         BatchCall batch = command.getCall().getBatch();
         if (batch.getChangesCount() == 0 || batch.getChanges(0).getFirst() != progress.getApplied() + 1) {
-            return report(volume, progress);
+            return report(context, volume, progress);
         }
         DeferredChange change = batch.getChanges(0);
         MountRequest step = command.getSteps(0).getCall();
@@ -173,16 +173,17 @@ final class ExclusiveSessions {
             progress.addFileIdsBuilder().setFirst(first).setEnd(first + RANGE_IDS);
         }
         context.leases.setExclusion(context, volume, session, exclusion.build());
-        return report(volume, exclusion.getProgress());
+        return report(context, volume, exclusion.getProgress());
     }
 
-    static MountResponse.Builder report(VolumeState volume, LogProgress stored) {
+    static MountResponse.Builder report(ApplyContext context, VolumeState volume, LogProgress stored) {
         LogProgress.Builder progress = stored.toBuilder();
         if (volume.spec.getQuotaBytes() > 0) {
             progress.setFreeBytes(volume.spec.getQuotaBytes() - volume.logicalBytes - volume.noncurrentBytes);
         }
         if (volume.spec.getQuotaEntries() > 0) {
-            progress.setFreeEntries(volume.spec.getQuotaEntries() - volume.entries);
+            progress.setFreeEntries(
+                    volume.spec.getQuotaEntries() - volume.entries - EntryQuota.unnamedFiles(context, volume));
         }
         return MountResponse.newBuilder().setProgress(progress);
     }

@@ -64,6 +64,9 @@ final class Leases {
     /** How many leases each user has. Only looked up. */
     private final Multiset<String> users = HashMultiset.create();
 
+    /** How many open files without a name each volume has. They are the keys of its mounts' sessions. Only looked up. */
+    private final Multiset<Long> unnamedFiles = HashMultiset.create();
+
     /** The exclusive sessions by volume and held directory. */
     private final Map<Long, NavigableMap<String, Lease>> exclusive = new HashMap<>();
 
@@ -126,6 +129,14 @@ final class Leases {
     /** Returns the default instance if there is no such lease. */
     Lease find(long volume, long id) {
         return leases.getOrDefault(new Id(volume, id), Lease.getDefaultInstance());
+    }
+
+    int unnamedFiles(long volume) {
+        return unnamedFiles.count(volume);
+    }
+
+    private static int unnamedFilesOf(Lease lease) {
+        return lease.getHolder().isEmpty() ? 0 : lease.getKeys();
     }
 
     /** Callers must not change the result. */
@@ -342,6 +353,7 @@ final class Leases {
     private void add(long volume, Lease lease) {
         leases.put(new Id(volume, lease.getId()), lease);
         users.add(lease.getUser());
+        unnamedFiles.add(volume, unnamedFilesOf(lease));
         due.add(new Due(lease.getExpiresAtMs(), volume, lease.getId()));
         if (DormantSessions.isDormant(lease)) {
             dormant.computeIfAbsent(volume, id -> TreeMultimap.create())
@@ -357,6 +369,7 @@ final class Leases {
         Lease known = leases.remove(new Id(volume, id));
         if (known != null) {
             users.remove(known.getUser());
+            unnamedFiles.remove(volume, unnamedFilesOf(known));
             due.remove(new Due(known.getExpiresAtMs(), volume, id));
             if (DormantSessions.isDormant(known)) {
                 dormant.get(volume).remove(DormantSessions.rootOf(known), id);

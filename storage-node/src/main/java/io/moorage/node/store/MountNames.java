@@ -8,6 +8,7 @@ import io.moorage.node.store.MountedFiles.Found;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.FileModes;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.CreateCall;
@@ -68,6 +69,7 @@ final class MountNames {
         }
         context.exclusions.checkKey(volume, key, session.getId());
         volume.checkQuota(1, create.getLinkTarget().size());
+        checkRoomForEntry();
         Entry.Builder entry = newEntry(directory, create);
         if (type == FileModes.LINK) {
             entries.references().addInline(volume, create.getLinkTarget(), 0, false, entry);
@@ -84,6 +86,7 @@ final class MountNames {
             throw new MountRefusal(MountError.MOUNT_ERROR_INVALID, "only a regular file can be created without a name");
         }
         checkRoomToKeep();
+        checkRoomForEntry();
         Entry.Builder entry = newEntry(directory, create).setLeaseId(session.getId());
         long id = FileIndex.idOf(entry.build());
         id = id == 0 ? FileIndex.reserve(volume, 1) : id;
@@ -124,6 +127,9 @@ final class MountNames {
                     "file " + file.id() + " has " + StoreLimits.MAX_LINKS + " names, and can have no more; copy it");
         }
         volume.checkQuota(1, file.isUnlinked() ? 0 : file.entry().getSize());
+        if (!file.isUnlinked()) {
+            checkRoomForEntry();
+        }
         Entry original = file.isUnlinked() ? file.entry() : context.links.tag(volume, file);
         if (file.isUnlinked()) {
             entries.replaceKeepingReferences(volume, file.storedKey(), original, null, Cause.DELETED);
@@ -228,6 +234,12 @@ final class MountNames {
     private void checkChangeable(Found file) {
         context.exclusions.checkTree(volume, file.key(), session.getId());
         entries.checkReplaceable(volume, file.storedKey(), file.key(), file.entry());
+    }
+
+    private void checkRoomForEntry() {
+        if (context.format() >= StoreFormat.UNNAMED_QUOTA) {
+            entries.entryQuota(volume).add(1).check();
+        }
     }
 
     private void checkRoomToKeep() {

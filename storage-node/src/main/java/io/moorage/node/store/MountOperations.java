@@ -133,7 +133,7 @@ final class MountOperations {
                     context.leases.renew(context, volume, session);
                     return session.hasExclusion()
                             ? ExclusiveSessions.report(
-                                    volume, session.getExclusion().getProgress())
+                                    context, volume, session.getExclusion().getProgress())
                             : response;
                 }
                 case CLOSE_SESSION -> context.leases.end(context, entries, volume, session);

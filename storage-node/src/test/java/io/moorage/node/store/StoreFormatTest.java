@@ -60,7 +60,8 @@ class StoreFormatTest {
         "12, -336536798622373631",
         "13, 5450678180615720633",
         "14, -2738479270229264077",
-        "15, 2115132335496632359"
+        "15, 2115132335496632359",
+        "16, 2115132335496632359"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -81,7 +82,8 @@ class StoreFormatTest {
         "12, 6213172658057832174",
         "13, 2591833201543641165",
         "14, 2591833201543641165",
-        "15, 8443927143530348734"
+        "15, 8443927143530348734",
+        "16, 8443927143530348734"
     })
     void mountableVolumesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 8; seed++) {
@@ -97,7 +99,7 @@ class StoreFormatTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"14, 8508791535315236311", "15, -2795071555869681331"})
+    @CsvSource({"14, 8508791535315236311", "15, -2795071555869681331", "16, -2795071555869681331"})
     void volumesWithRulesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 20; seed++) {
             hash = 31 * hash + VolumeRulesTest.simulate(seed, storeFormat);
