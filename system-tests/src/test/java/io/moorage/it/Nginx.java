@@ -39,6 +39,11 @@ public final class Nginx implements AutoCloseable {
      * @param tlsDirectory has tls.crt and tls.key; empty: plain HTTP
      */
     public Nginx(List<Integer> restPorts, int s3Port, Optional<Path> tlsDirectory) throws IOException {
+        this(restPorts, s3Port, tlsDirectory, blockOfManual());
+    }
+
+    /** Starts nginx with another block than the manual's. It names the servers http://rest and http://s3. */
+    Nginx(List<Integer> restPorts, int s3Port, Optional<Path> tlsDirectory, String block) throws IOException {
         Optional<Path> program = Splitter.on(File.pathSeparator)
                 .splitToStream(System.getenv("PATH") + File.pathSeparator + "/usr/sbin")
                 .map(each -> Path.of(each, "nginx"))
@@ -64,7 +69,7 @@ public final class Nginx implements AutoCloseable {
                     %s
                   }
                 }
-                """.formatted(servers, s3Port, port, tls, blockOfManual()));
+                """.formatted(servers, s3Port, port, tls, block));
         process = new ProcessBuilder(
                         program.orElseThrow().toString(),
                         "-p",

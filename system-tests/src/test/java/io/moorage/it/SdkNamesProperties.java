@@ -2,10 +2,7 @@ package io.moorage.it;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.google.common.base.Splitter;
 import io.moorage.sdk.HeldLock;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.WriteOptions;
@@ -19,9 +16,7 @@ import io.moorage.sdk.model.KeyEntry;
 import io.moorage.sdk.model.KeyOperation;
 import io.moorage.sdk.model.KeyTransaction;
 import io.moorage.testkit.DiskDamage;
-import io.moorage.testkit.FreePorts;
 import java.io.ByteArrayInputStream;
-import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -70,6 +65,14 @@ class SdkNamesProperties {
     private static final List<String> FIRST_KEYS = List.of("a", "b", "a/a", "a/b", "b/a");
     private static final byte[] ONE = {'1'};
     private static final AtomicInteger VOLUMES = new AtomicInteger();
+
+    /** With a path in proxy_pass, nginx decodes the path of a request, merges its slashes and resolves its dots. */
+    private static final String REWRITING = """
+            proxy_http_version 1.1;
+            proxy_set_header Host $http_host;
+            location /tools/storage/ { proxy_pass http://rest/; }
+            location / { proxy_pass http://rest/; }
+            """;
 
     /** Returns a result that does not depend on the volume. */
     private interface Operation {
@@ -130,49 +133,21 @@ class SdkNamesProperties {
 
     @Property(tries = 1, seed = "67", shrinking = ShrinkingMode.OFF)
     void nameArrivesUnchangedOrIsRefused(@ForAll long seed) throws Exception {
-        Optional<Path> program = Splitter.on(File.pathSeparator)
-                .splitToStream(System.getenv("PATH") + File.pathSeparator + "/usr/sbin")
-                .map(each -> Path.of(each, "nginx"))
-                .filter(Files::isExecutable)
-                .findFirst();
-        assumeTrue(program.isPresent(), "nginx is not installed");
         Path directory = Files.createTempDirectory("sdk-names");
-        try (RestCluster cluster = new RestCluster(directory.resolve("cluster"), RestCluster.LIMITS);
-                MoorageApi direct = connect(cluster.url())) {
-            int rewriting = FreePorts.one();
-            int faithful = FreePorts.one();
-            Files.writeString(directory.resolve("nginx.conf"), """
-                    daemon off; master_process off; pid pid; events {}
-                    http {
-                      access_log off; proxy_http_version 1.1;
-                      client_body_temp_path t; proxy_temp_path t; fastcgi_temp_path t; uwsgi_temp_path t; scgi_temp_path t;
-                      server { listen 127.0.0.1:%2$d; location /tools/storage/ { proxy_pass %1$s/; } location / { proxy_pass %1$s/; } }
-                      server { listen 127.0.0.1:%3$d; location / { proxy_pass %1$s; } }
-                    }
-                    """.formatted(cluster.url(), rewriting, faithful));
-            Process nginx = new ProcessBuilder(
-                            program.orElseThrow().toString(),
-                            "-p",
-                            directory.toString(),
-                            "-c",
-                            "nginx.conf",
-                            "-e",
-                            "log")
-                    .start();
-            try {
-                await().until(() -> Files.exists(directory.resolve("pid")));
-                List<String> untouched = contents(direct, filled(direct, "bystander"));
-                Random random = new Random(seed);
-                assertThat(compare(direct, "http://127.0.0.1:" + rewriting + "/tools/storage", random))
-                        .isPositive();
-                assertThat(compare(direct, "http://127.0.0.1:" + rewriting, random))
-                        .isPositive();
-                assertThat(compare(direct, "http://127.0.0.1:" + faithful, random))
-                        .isZero();
-                assertThat(contents(direct, "bystander")).isEqualTo(untouched);
-            } finally {
-                nginx.destroyForcibly().waitFor();
-            }
+        try (RestCluster cluster = new RestCluster(directory, RestCluster.LIMITS);
+                MoorageApi direct = connect("http://127.0.0.1:" + cluster.server.port());
+                Nginx ofManual = Nginx.before(cluster.server.port());
+                Nginx rewriting =
+                        new Nginx(List.of(cluster.server.port()), cluster.server.port(), Optional.empty(), REWRITING)) {
+            List<String> untouched = contents(direct, filled(direct, "bystander"));
+            Random random = new Random(seed);
+            assertThat(compare(direct, "http://127.0.0.1:" + rewriting.port() + "/tools/storage", random))
+                    .isPositive();
+            assertThat(compare(direct, "http://127.0.0.1:" + rewriting.port(), random))
+                    .isPositive();
+            assertThat(compare(direct, "http://127.0.0.1:" + ofManual.port() + "/tools/storage", random))
+                    .isZero();
+            assertThat(contents(direct, "bystander")).isEqualTo(untouched);
         } finally {
             DiskDamage.deleteTree(directory);
         }
@@ -197,8 +172,8 @@ class SdkNamesProperties {
                     Object result = outcome(() -> operation.run(relayed, volume, name));
                     if (result.equals("not sent")) {
                         refused++;
-                    } else if (!result.equals("http-400")) {
-                        // That is the answer of nginx to dots that lead above its root.
+                    } else if (!result.toString().startsWith("http-4") || !name.contains("..")) {
+                        // nginx itself refuses dots that lead out of its locations.
                         assertThat(result)
                                 .as("operation %d on '%s' at %s", OPERATIONS.indexOf(operation), name, gateway)
                                 .isEqualTo(outcome(() -> operation.run(direct, twin, name)));
