@@ -115,7 +115,7 @@ class GroupTimeTest {
     /** Returns the hash of the state. */
     static long simulate(long seed) {
         Random random = new Random(seed);
-        SingleVolume volume = new SingleVolume(new MemoryKeyValueStore(), StoreFormat.NEWEST);
+        SingleVolume volume = new SingleVolume(new MemoryKeyValueStore(), StoreFormat.TIME_CORRECTION);
         long nowMs = START;
         long aheadMs = random.nextInt(2) * DAY;
         applyAt(

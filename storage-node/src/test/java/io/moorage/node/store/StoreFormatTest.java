@@ -61,7 +61,7 @@ class StoreFormatTest {
         "13, 5450678180615720633",
         "14, -2738479270229264077",
         "15, 2115132335496632359",
-        "16, 2115132335496632359"
+        "16, -7734514705786967851"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
