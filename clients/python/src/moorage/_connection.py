@@ -95,7 +95,7 @@ class _TimedSocket(io.RawIOBase):
         self._sock.settimeout(_seconds_until(self._deadline))
         try:
             return move(buffer)
-        except socket.timeout:
+        except socket.timeout:  # noqa: UP041 (Python 3.9 does not raise TimeoutError here.)
             seconds = self._extra_silence()
             if seconds <= 0:
                 raise
