@@ -100,6 +100,11 @@ class ScrubTest {
                         && info().getBad() == 0
                         && replica().getMissingExtents() == 0);
         cluster.stop(0);
+        await().atMost(LIMIT)
+                .ignoreExceptions()
+                .untilAsserted(() -> assertThat(VolumeCheck.run(cluster.client(), volume.volume(), false)
+                                .faults())
+                        .contains("node node-0 does not answer, so its copies were not checked"));
         cluster.stop(2);
         assertThat(get(volume, "large-0", CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_EVENTUAL)))
                 .isEqualTo(content(LARGE));

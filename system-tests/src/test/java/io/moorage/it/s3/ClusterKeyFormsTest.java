@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.VolumeRestore;
 import io.moorage.backup.replication.ReplicationSender;
@@ -204,6 +205,12 @@ class ClusterKeyFormsTest {
                     .hasMessageContaining("has the attribute s3.encryption");
             assertThatThrownBy(() -> TestFiles.get(store, "a", CALL)).hasMessageContaining("which is missing");
             keyless.setClusterKeys(() -> ClusterKeys.parse(List.of("first " + "B".repeat(42) + "A="), "file"));
+            assertThat(VolumeCheck.run(keyless, volume.volume(), false).unreadableKeys())
+                    .isNotEmpty()
+                    .isEqualTo(keyless.store(volume.volume()).unreadable("").entries().stream()
+                            .map(lost -> lost.getKey())
+                            .toList());
+            assertThat(volume.unreadable("").entries()).isEmpty();
             assertThatThrownBy(() -> TestFiles.get(store, "a", CALL))
                     .hasMessageContaining("is not the one that encrypted");
         }

@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.moorage.admin.audit.ContentCheck;
 import io.moorage.admin.audit.VolumeAudit;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.admin.places.Places;
@@ -218,6 +219,38 @@ class ColdTierTest {
         flipRemoteByte();
         passUntil(() -> objects().isEmpty() && status().problem() == null);
         assertThat(read(volume, "a", CallOptions.DEFAULT)).isEqualTo(content);
+    }
+
+    @Test
+    void lostObjectsAreListedUntilTheyReturnOrTheirFilesGo() throws Exception {
+        put("a", SIZE, "GLACIER");
+        passUntil(() -> coldBytes("a") == SIZE);
+        flipRemoteByte();
+        assertThat(ContentCheck.step(operator, volume.volume(), "").badCopies()).isOne();
+        assertThat(volume.unreadable("").entries())
+                .extracting(entry -> entry.getKey())
+                .containsExactly("a");
+        assertThat(isLossReported()).isTrue();
+
+        flipRemoteByte();
+        passUntil(() -> !isLossReported());
+        assertThat(volume.unreadable("").entries()).isEmpty();
+
+        s3.deleteObject(request -> request.bucket(remote).key(objects().get(0)));
+        assertThat(get("a").statusCode()).isEqualTo(503);
+        assertThat(volume.unreadable("").entries()).as("after a read").hasSize(1);
+        s3.deleteObject(request -> request.bucket(name).key("a"));
+        passUntil(() -> !isLossReported());
+    }
+
+    private boolean isLossReported() {
+        var record = io.moorage.protocol.v1.Volume.newBuilder()
+                .setId(volume.volume().id())
+                .build();
+        return operator.directory()
+                .presentSnapshot()
+                .possibleLoss(volume.volume().group(), record)
+                .isPresent();
     }
 
     @Test
