@@ -3,12 +3,12 @@ package io.moorage.api.cluster;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
-import io.moorage.api.s3.auth.PolicyRequest;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Decision;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.api.security.ConditionKeys;
 import io.moorage.api.security.Principal;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessGrant;
@@ -165,8 +165,7 @@ public final class UsersApi {
                 ? new Decision(false, "the user is suspended")
                 : new Authorizer(
                                 principal,
-                                () -> PolicyRequest.conditionsWithoutRequest(
-                                        principal, Instant.now(), Optional.empty()),
+                                () -> ConditionKeys.withoutRequest(principal, Instant.now(), Optional.empty()),
                                 policies)
                         .decide(permission, scope);
         exchange.json(200, new UserInfo.Verdict(decision.allowed(), decision.rule(), policies.publicAccess(volume)));

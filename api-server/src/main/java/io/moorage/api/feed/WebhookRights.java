@@ -1,10 +1,10 @@
 package io.moorage.api.feed;
 
-import io.moorage.api.s3.auth.PolicyRequest;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.api.security.ConditionKeys;
 import io.moorage.api.security.Principal;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.User;
@@ -50,7 +50,7 @@ public final class WebhookRights {
         Principal principal = principalOf(webhook);
         return new Authorizer(
                         principal,
-                        () -> PolicyRequest.conditionsWithoutRequest(
+                        () -> ConditionKeys.withoutRequest(
                                 principal, Instant.now(), Optional.of(receiverUrl.startsWith("https:"))),
                         policies)
                 .renewedBy(() -> principalOf(webhook));

@@ -5,12 +5,12 @@ import io.moorage.api.http.ClientConnection;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.s3.http.Headers;
-import io.moorage.api.s3.http.Owner;
 import io.moorage.api.s3.http.Query;
 import io.moorage.api.s3.http.RequestHead;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Target;
 import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.api.security.ConditionKeys;
 import io.moorage.api.security.Principal;
 import java.time.Duration;
 import java.time.Instant;
@@ -42,9 +42,6 @@ public record PolicyRequest(
     private static final String REQUEST_TAG_KEYS = "s3:requestobjecttagkeys";
 
     private static final String VERSION_ID = "s3:VersionId";
-
-    /** In a context, this prefix marks a condition key whose value nothing can tell. That differs from a key that a request lacks. */
-    private static final String UNKNOWN = "unknown:";
 
     /** Separates the values of a key about tags, which cannot contain it. */
     private static final String TAG_SEPARATOR = "\n";
@@ -88,7 +85,7 @@ public record PolicyRequest(
         if (action.startsWith("s3:GetObjectVersion") && !context.containsKey(VERSION_ID)) {
             // An earlier state may hold any version.
             context = new TreeMap<>(context);
-            context.put(UNKNOWN + VERSION_ID, "");
+            context.put(ConditionKeys.UNKNOWN + VERSION_ID, "");
         }
         Supplier<Map<String, String>> tags = Map::of;
         if (ON_EXISTING_OBJECT.matcher(action).matches()) {
@@ -111,15 +108,15 @@ public record PolicyRequest(
 
     /** Whether {@link #values} can tell the values of a condition key. */
     boolean knows(String key) {
-        return key.startsWith(EXISTING_TAG) ? objectTags != null : !context.containsKey(UNKNOWN + key);
+        return key.startsWith(EXISTING_TAG) ? objectTags != null : !context.containsKey(ConditionKeys.UNKNOWN + key);
     }
 
     /** Returns an unknown condition key, which is given in lower case, as AWS spells it. */
     String spelling(String key) {
         return context.keySet().stream()
-                .filter((UNKNOWN + key)::equalsIgnoreCase)
+                .filter((ConditionKeys.UNKNOWN + key)::equalsIgnoreCase)
                 .findFirst()
-                .map(marked -> marked.substring(UNKNOWN.length()))
+                .map(marked -> marked.substring(ConditionKeys.UNKNOWN.length()))
                 .orElse(key.replace(EXISTING_TAG, "s3:ExistingObjectTag/"));
     }
 
@@ -169,42 +166,9 @@ public record PolicyRequest(
         return context;
     }
 
-    /**
-     * The condition keys of work that a principal has ordered, and that runs without a request. Those about the client are unknown.
-     *
-     * @param isSecure whether the data travels over TLS; empty if that is unknown too
-     */
-    public static Map<String, String> conditionsWithoutRequest(
-            Principal principal, Instant now, Optional<Boolean> isSecure) {
-        Map<String, String> context = conditions(principal, now);
-        for (String key : List.of("aws:SourceIp", "aws:Referer", "aws:UserAgent", "s3:TlsVersion")) {
-            context.put(UNKNOWN + key, "");
-        }
-        isSecure.ifPresentOrElse(
-                secure -> context.put("aws:SecureTransport", secure.toString()),
-                () -> context.put(UNKNOWN + "aws:SecureTransport", ""));
-        return context;
-    }
-
-    private static Map<String, String> conditions(Principal principal, Instant now) {
-        Map<String, String> context = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        context.put("aws:CurrentTime", now.toString());
-        context.put("aws:EpochTime", Long.toString(now.getEpochSecond()));
-        context.put("aws:ResourceAccount", Owner.ACCOUNT);
-        context.put("s3:ResourceAccount", Owner.ACCOUNT);
-        context.put("aws:PrincipalType", principal.isAnonymous() ? "Anonymous" : "User");
-        context.put("aws:PrincipalAccount", principal.isAnonymous() ? "anonymous" : Owner.ACCOUNT);
-        if (!principal.isAnonymous()) {
-            context.put("aws:username", principal.name());
-            context.put("aws:userid", principal.name());
-            context.put("aws:PrincipalArn", "arn:aws:iam::" + Owner.ACCOUNT + ":user/" + principal.name());
-        }
-        return context;
-    }
-
     /** The condition keys of a request to S3, with their values. */
     public static Map<String, String> conditions(RequestHead head, ClientConnection client, Principal principal) {
-        Map<String, String> context = conditions(principal, head.received());
+        Map<String, String> context = ConditionKeys.of(principal, head.received());
         context.put("aws:SourceIp", client.address());
         context.put("aws:SecureTransport", Boolean.toString(client.isSecure()));
         if (!client.tlsVersion().isEmpty()) {

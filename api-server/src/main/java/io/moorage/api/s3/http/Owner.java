@@ -1,5 +1,6 @@
 package io.moorage.api.s3.http;
 
+import io.moorage.api.security.ConditionKeys;
 import io.moorage.protocol.Hashes;
 import java.util.HexFormat;
 
@@ -12,7 +13,7 @@ import java.util.HexFormat;
 public record Owner(String id, String displayName) {
 
     /** The one account of a cluster, in ARNs and as the expected owner of every bucket. */
-    public static final String ACCOUNT = "000000000000";
+    public static final String ACCOUNT = ConditionKeys.ACCOUNT;
 
     public static Owner of(String user) {
         return new Owner(idOf(user), user);
