@@ -78,10 +78,10 @@ class WaysOutProperties {
                         WayOut.ALL.stream().flatMap(WayOut::routeLines).toList());
     }
 
-    /** These draw a grant for a prefix, and denials by version id, of versions, by prefix, by transport, by referer and by tag. */
+    /** These draw a grant for a prefix of a public bucket, and denials by version id, of versions, by prefix, by transport, by referer and by tag. */
     @Example
     void eachKindOfDenial() throws Exception {
-        for (long seed : List.of(0, 116, 126, 167, 233, 346, 432)) {
+        for (long seed : List.of(231169208, 116, 126, 167, 233, 346, 432)) {
             everyWayOutAgreesWithThePlainReads(seed);
         }
     }

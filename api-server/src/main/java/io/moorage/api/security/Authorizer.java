@@ -362,9 +362,10 @@ public final class Authorizer {
         return evaluate(permission, scope).allowed();
     }
 
-    /** Whether a response may show a key that the request has not named. */
+    /** Whether a response may show a key that the request has not named. A policy that lets everyone read a key does not publish its name. */
     public boolean mayName(String volume, String key) {
-        return allows(Permission.READ, Scope.key(volume, key))
+        return hasGrant(Access.READ_ONLY, Scope.key(volume, key))
+                && allows(Permission.READ, Scope.key(volume, key))
                 && !isForbidden(Permission.LIST, Scope.below(volume, key));
     }
 
