@@ -48,7 +48,7 @@ python=$work/python/bin/python
 "$python" -m pip install --quiet --disable-pip-version-check --requirement deploy/release/requirements.txt
 
 say "building and testing $version"
-bash -c "${RELEASE_TESTS:-.ci/run}"
+MOORAGE_CI_ALL=1 bash -c "${RELEASE_TESTS:-.ci/run}"
 shasum --algorithm 256 ./*/target/moorage-*-"$version".jar >"$work/tested"
 # Maven packs the jars again for each further goal. The build is reproducible, so they must come out the same.
 package() { # MAVEN-OPTION...

@@ -3,15 +3,17 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "47 2 * * *"
 permissions:
   contents: read
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.ref }}-${{ github.event_name }}
   cancel-in-progress: true
 jobs:
   test:
     runs-on: ubuntu-24.04 # as for a release
-    timeout-minutes: 90
+    timeout-minutes: 150
     container:
       # .ci/tools needs Debian and micromamba. The tests mount FUSE and create network namespaces.
       image: mambaorg/micromamba:debian12-slim
@@ -24,3 +26,5 @@ jobs:
           persist-credentials: false
       - run: .github/prepare-container.sh
       - run: .ci/run
+        env:
+          MOORAGE_CI_ALL: ${{ github.event_name == 'schedule' && '1' || '' }}
