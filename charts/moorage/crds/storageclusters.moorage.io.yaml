@@ -6041,6 +6041,11 @@ spec:
               volumes:
                 description: Number of Volumes in this cluster.
                 type: integer
+              volumesWithLostKeys:
+                description: Volumes with objects that need a key for SSE-S3 which the cluster's Secrets lack. At most 100.
+                items:
+                  type: string
+                type: array
             type: object
         required:
         - spec
@@ -11848,6 +11853,10 @@ spec:
                 type: string
               volumes:
                 type: integer
+              volumesWithLostKeys:
+                items:
+                  type: string
+                type: array
             type: object
         required:
         - spec

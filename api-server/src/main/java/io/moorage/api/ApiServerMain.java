@@ -8,7 +8,6 @@ import io.moorage.api.http.AuditLog;
 import io.moorage.api.kubernetes.KubernetesConnection;
 import io.moorage.api.kubernetes.KubernetesControlPlane;
 import io.moorage.client.MoorageClient;
-import io.moorage.client.form.ClusterKeys;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.NodeConnections;
 import io.moorage.protocol.ServerRuntime;
@@ -56,8 +55,7 @@ public final class ApiServerMain {
                     : TlsIdentity.open(Path.of(config.tls().directory()));
             MoorageClient client = new MoorageClient(
                     KubernetesControlPlane.seeds(kubernetes), config.limits().concurrentUploads(), identity);
-            ClusterKeys keys = config.readEncryptionKeys();
-            client.setClusterKeys(() -> keys);
+            client.setClusterKeys(new EncryptionKeyFiles(config::readEncryptionKeys, System::nanoTime));
             ClusterApiServer server = new ClusterApiServer(config, kubernetes, client, identity);
             server.start();
             CountDownLatch stopped = new CountDownLatch(1);

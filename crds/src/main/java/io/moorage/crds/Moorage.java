@@ -18,7 +18,7 @@ public final class Moorage {
     /** Reason of a condition Ready that is false although requests are served: some files may be unreadable. */
     public static final String DATA_UNAVAILABLE = "DataUnavailable";
 
-    /** Reason of a StorageCluster's condition Degraded: stored objects need a key for SSE-S3 that its Secrets lack. */
+    /** Reason of a condition Degraded: stored objects need a key for SSE-S3 that the cluster's Secrets lack. */
     public static final String S3_KEY_LOST = "S3KeyLost";
 
     public static final String PROGRESSING = "Progressing";

@@ -87,6 +87,10 @@ public record StorageClusterStatus(
                 "Volumes that were deleted and whose data the storage nodes still have. A new Volume of the same name adopts the data. At most 100, sorted by the time at which their data is deleted.")
         List<DeletedVolume> deletedVolumes,
 
+        @JsonPropertyDescription(
+                "Volumes with objects that need a key for SSE-S3 which the cluster's Secrets lack. At most 100.")
+        List<String> volumesWithLostKeys,
+
         @JsonPropertyDescription("The stores of spec.coldStores, and removed ones until they are empty.")
         List<TierTypes.ColdStoreStatus> coldStores,
 
@@ -105,6 +109,7 @@ public record StorageClusterStatus(
         nodes = nodes == null ? List.of() : List.copyOf(nodes);
         groups = groups == null ? List.of() : List.copyOf(groups);
         deletedVolumes = deletedVolumes == null ? List.of() : List.copyOf(deletedVolumes);
+        volumesWithLostKeys = volumesWithLostKeys == null ? List.of() : List.copyOf(volumesWithLostKeys);
         coldStores = coldStores == null ? List.of() : List.copyOf(coldStores);
     }
 

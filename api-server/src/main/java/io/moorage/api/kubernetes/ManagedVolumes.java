@@ -3,6 +3,7 @@ package io.moorage.api.kubernetes;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.client.VolumeRef;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageClusterStatus.DeletedVolume;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeStatus;
@@ -53,8 +54,14 @@ final class ManagedVolumes {
         }
         ManagedVolume status =
                 ManagedVolume.of(merged(resource, home, live), home.get().group(), replicas, live.snapshot());
-        Optional<String> refused = VolumeProgress.refusal(resource).map(Condition::getMessage);
-        Optional<String> unapplied = VolumeProgress.pending(resource).or(() -> refused);
+        // Only the operator knows whether a key is lost.
+        Optional<String> lostKey = VolumeResources.condition(resource, Moorage.DEGRADED)
+                .filter(degraded -> Moorage.S3_KEY_LOST.equals(degraded.getReason()))
+                .map(Condition::getMessage);
+        Optional<String> refused =
+                lostKey.or(() -> VolumeProgress.refusal(resource).map(Condition::getMessage));
+        Optional<String> unapplied =
+                lostKey.or(() -> VolumeProgress.pending(resource)).or(() -> refused);
         if (status.phase() == ManagedVolume.Phase.READY && unapplied.isPresent()) {
             // It works, but not with all settings of its spec.
             return new ManagedVolume(

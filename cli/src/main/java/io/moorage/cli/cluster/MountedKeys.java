@@ -19,13 +19,14 @@ import org.jspecify.annotations.NullMarked;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes the keys for SSE-S3 back from the files that API servers read them from, after all resources were lost. Otherwise the operator would
- * draw a new default key, which would replace the last copy of the former one.
+ * Takes the keys for SSE-S3 back from the files that API servers read them from, after their Secrets were lost. If no file has
+ * the default key either, an empty Secret tells the operator that the disks may still need that key.
  */
 @NullMarked
 public final class MountedKeys {
     private static final String NAMESPACE = "default";
     private static final String ENTRY = "keys";
+    private static final String DEFAULT_SECRET = LocalCluster.NAME + "-s3-default-key";
 
     /** As in config/POD/VOLUME/ENTRY. */
     private static final int MAX_DEPTH = 3;
@@ -36,15 +37,18 @@ public final class MountedKeys {
     public static PodRunner.Factory recoveredBefore(PodRunner.Factory runner, Path directory) {
         return (api, claims, wakeUp) -> {
             if (api.list("storageclusters").isEmpty()) {
-                recover(api, directory, ClusterKeys.DEFAULT_FILE, LocalCluster.NAME + "-s3-default-key");
                 recover(api, directory, ENTRY, LocalCluster.NAME + "-s3-encryption");
+            }
+            recover(api, directory, ClusterKeys.DEFAULT_FILE, DEFAULT_SECRET);
+            if (api.find("secrets", NAMESPACE, DEFAULT_SECRET).isEmpty() && hasDisks(directory)) {
+                api.create("secrets", NAMESPACE, secret(DEFAULT_SECRET));
             }
             return runner.create(api, claims, wakeUp);
         };
     }
 
     private static void recover(ControllerClient api, Path directory, String fileName, String secretName) {
-        if (api.find("secrets", NAMESPACE, secretName).isPresent()) {
+        if (api.find("secrets", NAMESPACE, secretName).isPresent() || !Files.isDirectory(directory.resolve("config"))) {
             return;
         }
         try (Stream<Path> files = Files.walk(directory.resolve("config"), MAX_DEPTH)) {
@@ -52,8 +56,7 @@ public final class MountedKeys {
                     files.filter(file -> file.endsWith(fileName)).sorted().findFirst();
             if (found.isPresent()) {
                 checkWellFormed(found.get());
-                ObjectNode secret = JsonNodeFactory.instance.objectNode();
-                secret.putObject("metadata").put("name", secretName);
+                ObjectNode secret = secret(secretName);
                 secret.putObject("data")
                         .put(ENTRY, Base64.getEncoder().encodeToString(Files.readAllBytes(found.get())));
                 api.create("secrets", NAMESPACE, secret);
@@ -63,6 +66,17 @@ public final class MountedKeys {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private static ObjectNode secret(String name) {
+        ObjectNode secret = JsonNodeFactory.instance.objectNode();
+        secret.putObject("metadata").put("name", name);
+        return secret;
+    }
+
+    private static boolean hasDisks(Path directory) {
+        return Stream.of("data/node/groups", "data/" + NAMESPACE)
+                .anyMatch(disks -> Files.isDirectory(directory.resolve(disks)));
     }
 
     private static void checkWellFormed(Path file) {

@@ -200,8 +200,12 @@ public final class ClusterSnapshot {
     public Optional<String> possibleLoss(GroupId home, Volume volume) {
         return new VolumeLosses(current(home), volume)
                 .explain(this)
-                .map(why -> "files may be unreadable: " + why + "; `moorage fsck "
-                        + volume.getSpec().getName() + "` names those of this volume");
+                .map(why -> describeLoss(volume.getSpec().getName(), why));
+    }
+
+    /** Explains that files of a volume may be unreadable for a cause, and how to find them. */
+    public static String describeLoss(String volume, String why) {
+        return "files may be unreadable: " + why + "; `moorage fsck " + volume + "` names those of this volume";
     }
 
     /** Returns this snapshot as it concerns one volume: a replica that has lost only files of other volumes is complete in it. */

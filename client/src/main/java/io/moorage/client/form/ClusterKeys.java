@@ -171,7 +171,9 @@ public final class ClusterKeys {
                     ErrorCode.ERROR_CODE_KEY_UNAVAILABLE,
                     "the data needs the cluster's key '" + name
                             + "' for SSE-S3, which is missing; add it to the Secret " + secretOf(name)
-                            + ", and restart the API servers");
+                            + (name.equals(DEFAULT_NAME)
+                                    ? ". If it is lost, delete all objects that need it, and the operator draws a new key"
+                                    : ", and restart the API servers"));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.moorage.operator.cluster;
 
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
@@ -28,6 +29,7 @@ import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.TlsStatus;
 import io.moorage.crds.StorageClusterStatusBuilder;
 import io.moorage.crds.Volume;
+import io.moorage.operator.cluster.certificates.ClusterCertificates.FormerKeyUse;
 import io.moorage.operator.cluster.certificates.ClusterCertificates;
 import io.moorage.operator.cluster.certificates.ClusterCertificates.CertificateRound;
 import io.moorage.operator.cluster.groups.GroupManager;
@@ -41,6 +43,7 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
 import io.moorage.operator.common.OneProcess;
+import io.moorage.operator.common.Origin;
 import io.moorage.operator.keys.KeyTasks;
 import io.moorage.operator.keys.S3KeyCheck;
 import io.moorage.operator.mover.MoverSupervision;
@@ -250,6 +253,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 .coldStores(coldTier.status(cluster, mover.coldSurvey(cluster)))
                 .healing(mover.healing(cluster).orElse(null))
                 .moverAddress(moverAddress)
+                .volumesWithLostKeys(s3KeyCheck(cluster).verdict().volumes())
                 .build();
         if (!paused) {
             status = autoscale(round, status, context.getClient());
@@ -271,10 +275,24 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     private CertificateRound reconcileCertificates(
             StorageCluster cluster, List<Pod> pods, Context<StorageCluster> context, Instant now) {
         try {
-            return certificates.reconcile(cluster, pods, context, now);
+            return certificates.reconcile(cluster, pods, formerKeyUse(cluster), context, now);
         } catch (UnappliableException e) {
             return new CertificateRound(null, Optional.of(new Explanation(e.reason(), e.getMessage())), false);
         }
+    }
+
+    private FormerKeyUse formerKeyUse(StorageCluster cluster) {
+        if (s3KeyCheck(cluster).verdict().mayDrawDefaultKey()) {
+            return FormerKeyUse.NONE;
+        }
+        return Origin.isRecorded(cluster)
+                        || !informers.get(cluster, PersistentVolumeClaim.class).isEmpty()
+                ? FormerKeyUse.POSSIBLE
+                : FormerKeyUse.NEW_CLUSTER;
+    }
+
+    private S3KeyCheck s3KeyCheck(StorageCluster cluster) {
+        return s3KeyChecks.computeIfAbsent(cluster.getMetadata().getUid(), uid -> new S3KeyCheck());
     }
 
     private void act(ClusterRound round, Context<StorageCluster> context) {
@@ -365,9 +383,9 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
 
     private void checkS3Keys(ClusterRound round, MoorageClient client, KubernetesClient kubernetes) {
         String uid = round.cluster.getMetadata().getUid();
-        S3KeyCheck check = s3KeyChecks.computeIfAbsent(uid, key -> new S3KeyCheck());
-        Optional<String> known = check.problem();
-        known.ifPresent(problem -> round.report(events, Moorage.S3_KEY_LOST, problem));
+        S3KeyCheck check = s3KeyCheck(round.cluster);
+        S3KeyCheck.Verdict known = check.verdict();
+        known.problem().ifPresent(problem -> round.report(events, Moorage.S3_KEY_LOST, problem));
         if (round.isUpdating()) {
             // Nodes of earlier releases list no keys of objects.
             return;
@@ -377,7 +395,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 "checking them",
                 () -> check.step(kubernetes, round.cluster, client, round.snapshot),
                 () -> {
-                    if (!check.problem().equals(known)) {
+                    if (!check.verdict().equals(known)) {
                         endedGroupTasks.propagateEvent(ResourceID.fromResource(round.cluster));
                     }
                 });

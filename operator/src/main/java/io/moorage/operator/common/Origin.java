@@ -37,6 +37,11 @@ public final class Origin {
         return recorded(resource).orElse(resource.getMetadata().getUid());
     }
 
+    /** Whether the resource, or the one from which it was restored, has stood for something before. */
+    public static boolean isRecorded(HasMetadata resource) {
+        return recorded(resource).isPresent();
+    }
+
     public static boolean isRestored(HasMetadata resource) {
         return recorded(resource)
                 .filter(uid -> !uid.equals(resource.getMetadata().getUid()))

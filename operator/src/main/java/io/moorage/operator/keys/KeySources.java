@@ -77,6 +77,7 @@ public final class KeySources {
             Optional<List<String>> lines = new KeySources(
                             kubernetes, cluster.getMetadata().getNamespace(), List.of())
                     .read(new Reference(name))
+                    .filter(data -> !data.isEmpty())
                     .map(data -> UserText.value(decode(data, "keys")).lines().toList());
             lines.ifPresent(each -> ClusterKeys.parse(each, "Secret " + name));
             return lines.orElse(List.of());

@@ -1,6 +1,7 @@
 package io.moorage.operator.keys;
 
 import com.google.common.base.Splitter;
+import com.google.common.collect.ImmutableSortedMap;
 import com.google.common.collect.Iterables;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.client.CallOptions;
@@ -23,10 +24,13 @@ import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -38,86 +42,119 @@ import org.slf4j.LoggerFactory;
  * Notices objects whose key for SSE-S3 is gone from the Secrets of one cluster.
  *
  * <p>A label of the system volume has the fingerprints of the keys that objects may need, so it lasts as long as the disks. While the Secrets
- * have all these keys, no entry is read. Otherwise each step reads some pages of the list of unreadable files. The search stays
- * at an object that no key unwraps until it is deleted, or its key is back. A search that reaches the end drops the lost fingerprints.
+ * have all these keys and a default key, no entry is read. Otherwise each step reads some pages of the list of unreadable files. The search
+ * of a volume stays at an object that no key unwraps until it is deleted, or its key is back. When no volume has such an object, the lost
+ * fingerprints are dropped.
  *
- * <p>One thread at a time calls {@link #step}; any thread may ask for the {@link #problem}.
+ * <p>One thread at a time calls {@link #step}; any thread may ask for the {@link #verdict}.
  */
 @NullMarked
 public final class S3KeyCheck {
     private static final String LABEL = "moorage.io/s3-keys";
 
-    /** Sorts after the name of every volume. */
-    private static final String END = "~";
-
     private static final int MAX_FINGERPRINTS = 100;
+    private static final int MAX_NAMED_VOLUMES = 100;
 
     private static final int PAGES_PER_STEP = 10;
     private static final CallOptions CALL =
             CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_QUORUM).withDeadline(Duration.ofSeconds(10));
+
+    /**
+     * What the search has found so far.
+     *
+     * @param lostKeys why objects cannot be decrypted, by the name of their volume
+     * @param mayDrawDefaultKey whether the Secrets have no default key, and no object needs one
+     */
+    public record Verdict(ImmutableSortedMap<String, String> lostKeys, boolean mayDrawDefaultKey) {
+        /** Returns the first volumes with objects whose key is lost. */
+        public List<String> volumes() {
+            return lostKeys.keySet().stream().limit(MAX_NAMED_VOLUMES).toList();
+        }
+
+        /** Names a volume with objects whose key is lost; empty if none is known. */
+        public Optional<String> problem() {
+            return Optional.ofNullable(lostKeys.firstEntry())
+                    .map(first -> "volume " + first.getKey() + " has objects that cannot be decrypted, which `moorage fsck "
+                            + first.getKey() + "` names: " + first.getValue());
+        }
+    }
 
     /** The keys that the other fields are about. */
     private Set<String> present = Set.of();
 
     private boolean isSettled;
 
-    /** The search goes through the volumes by name. This one is next, after {@link #position}. */
-    private String volumeName = "";
+    /** The volumes in which no object lacks its key. */
+    private final Set<String> searched = new HashSet<>();
 
-    private String position = "";
+    /** Where the search of each other volume continues. */
+    private final Map<String, String> positions = new HashMap<>();
 
-    /** Whether a group had no leader during the search, which is then repeated when all have one. */
-    private boolean hasSkipped;
+    /** The volumes take turns by name. This one had the last turn. */
+    private String lastVolume = "";
 
-    private volatile Optional<String> problem = Optional.empty();
+    private final Map<String, String> lostKeys = new HashMap<>();
+    private volatile Verdict verdict = new Verdict(ImmutableSortedMap.of(), false);
 
-    /** Names a volume with objects whose key is lost; empty if none is known. */
-    public Optional<String> problem() {
-        return problem;
+    public Verdict verdict() {
+        return verdict;
     }
 
     /** Reads the Secrets, and makes a step. Secrets that cannot be read say nothing about the keys. */
     public void step(KubernetesClient kubernetes, StorageCluster cluster, MoorageClient client, ClusterSnapshot nodes) {
         try {
             List<String> lines = KeySources.clusterKeys(kubernetes, cluster);
-            if (!lines.isEmpty()) {
-                step(ClusterKeys.parse(lines, "the cluster's keys"), client, nodes);
-            }
+            step(lines.isEmpty() ? ClusterKeys.NONE : ClusterKeys.parse(lines, "the cluster's keys"), client, nodes);
         } catch (IOException | IllegalArgumentException | MoorageException e) {
             LoggerFactory.getLogger(S3KeyCheck.class).debug("cannot check the keys for SSE-S3 now: {}", Reasons.of(e));
         }
     }
 
     void step(ClusterKeys keys, MoorageClient client, ClusterSnapshot nodes) {
-        boolean seesAll =
-                nodes.isComplete() && nodes.ledGroups().size() == nodes.groups().size();
-        if (!keys.fingerprints().equals(present) || (hasSkipped && seesAll && volumeName.equals(END))) {
-            hasSkipped = false;
+        if (!keys.fingerprints().equals(present)) {
             present = keys.fingerprints();
             isSettled = false;
-            moveTo("");
+            searched.clear();
+            positions.clear();
         }
-        if (isSettled || (hasSkipped && volumeName.equals(END))) {
-            return;
+        boolean hasDefault = keys.find(ClusterKeys.DEFAULT_NAME).isPresent();
+        try {
+            isSettled = isSettled || settle(keys, hasDefault, client, nodes);
+        } finally {
+            verdict = new Verdict(ImmutableSortedMap.copyOf(lostKeys), isSettled && !hasDefault);
         }
-        hasSkipped |= !seesAll;
+    }
+
+    /** Returns whether it is known that no object lacks its key. */
+    private boolean settle(ClusterKeys keys, boolean hasDefault, MoorageClient client, ClusterSnapshot nodes) {
         NavigableMap<String, VolumeRef> volumes = listVolumes(client, nodes);
         VolumeRef system = volumes.remove(VolumeRef.SYSTEM);
         if (system == null) {
-            return;
+            return false;
         }
         Volume stored = client.store(system).replication().read();
         Set<String> needed = new LinkedHashSet<>(Splitter.on(' ')
                 .omitEmptyStrings()
                 .splitToList(StoredLabels.get(stored.getSpec(), LABEL).orElse("")));
-        if (present.containsAll(needed)) {
-            problem = Optional.empty();
-        } else if (search(volumes, keys, client, nodes) && !hasSkipped) {
+        // Earlier releases wrote no label, so a missing default key is searched for in any case.
+        boolean hasAll = hasDefault && present.containsAll(needed);
+        if (!hasAll) {
+            boolean seesAll = nodes.isComplete()
+                    && nodes.ledGroups().size() == nodes.groups().size();
+            if (seesAll) {
+                lostKeys.keySet().retainAll(volumes.keySet());
+            }
+            volumes.keySet().removeAll(searched);
+            search(volumes, keys, client, nodes);
+            hasAll = seesAll && searched.containsAll(volumes.keySet());
+        }
+        if (hasAll) {
             needed.clear();
+            lostKeys.clear();
         }
         needed.addAll(present);
         record(needed, client, system, stored);
-        isSettled = needed.equals(present);
+        return hasAll;
     }
 
     private static NavigableMap<String, VolumeRef> listVolumes(MoorageClient client, ClusterSnapshot nodes) {
@@ -150,41 +187,31 @@ public final class S3KeyCheck {
         }
     }
 
-    /** Searches the next pages, and returns whether the search has reached its end. */
-    private boolean search(
+    /** Searches the next pages of the volumes, by turns. */
+    private void search(
             NavigableMap<String, VolumeRef> volumes, ClusterKeys keys, MoorageClient client, ClusterSnapshot nodes) {
-        for (int pages = 0; pages < PAGES_PER_STEP; pages++) {
-            Map.Entry<String, VolumeRef> next = volumes.ceilingEntry(volumeName);
-            if (next == null) {
-                moveTo(END);
-                problem = Optional.empty();
-                return true;
-            }
-            if (!next.getKey().equals(volumeName)) {
-                moveTo(next.getKey());
-            }
+        NavigableMap<String, VolumeRef> due = new TreeMap<>(volumes);
+        for (int pages = 0; pages < PAGES_PER_STEP && !due.isEmpty(); pages++) {
+            Map.Entry<String, VolumeRef> next =
+                    Objects.requireNonNullElseGet(due.higherEntry(lastVolume), due::firstEntry);
+            String name = next.getKey();
+            lastVolume = name;
             VolumeStore.UnreadableEntries page = new UnreadableSearch(
                             next.getValue(), client.calls(), client.extents(), nodes, () -> keys)
                     .withoutDataGroups()
-                    .after(position);
+                    .after(positions.getOrDefault(name, ""));
             Optional<String> why = findLostKey(page, keys);
             if (why.isPresent()) {
-                problem = Optional.of(
-                        "volume " + volumeName + " has objects that cannot be decrypted, which `moorage fsck "
-                                + volumeName + "` names: " + why.get());
-                return false;
-            }
-            position = page.next();
-            if (position.isEmpty()) {
-                moveTo(volumeName + "\0");
+                lostKeys.put(name, why.get());
+                due.remove(name);
+            } else if (page.next().isEmpty()) {
+                lostKeys.remove(name);
+                searched.add(name);
+                due.remove(name);
+            } else {
+                positions.put(name, page.next());
             }
         }
-        return false;
-    }
-
-    private void moveTo(String name) {
-        volumeName = name;
-        position = "";
     }
 
     private static Optional<String> findLostKey(VolumeStore.UnreadableEntries page, ClusterKeys keys) {

@@ -141,6 +141,8 @@ public final class VolumeReconciler implements Reconciler<Volume> {
     private static boolean concernsVolumes(StorageCluster now, StorageCluster previous) {
         return CustomResources.isChangedByUser(now, previous)
                 || !groups(now).equals(groups(previous))
+                || !VolumeStatusAssembler.volumesWithLostKeys(now)
+                        .equals(VolumeStatusAssembler.volumesWithLostKeys(previous))
                 || !ApiEndpoints.rest(now).equals(ApiEndpoints.rest(previous))
                 || !ApiEndpoints.s3(now).equals(ApiEndpoints.s3(previous));
     }

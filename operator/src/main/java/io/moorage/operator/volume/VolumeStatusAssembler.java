@@ -1,6 +1,7 @@
 package io.moorage.operator.volume;
 
 import io.fabric8.kubernetes.api.model.Condition;
+import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.crds.ErasureCodingStatusBuilder;
 import io.moorage.crds.GroupMemberBuilder;
 import io.moorage.crds.Moorage;
@@ -42,7 +43,10 @@ final class VolumeStatusAssembler {
                 previous == null ? VolumeStatusBuilder.builder() : VolumeStatusBuilder.builder(previous);
         status.observedGeneration(volume.getMetadata().getGeneration());
         if (assessment.group().isPresent()) {
-            GroupVolumes group = assessment.group().get();
+            GroupVolumes group = assessment
+                    .volume()
+                    .map(assessment.group().get()::forVolume)
+                    .orElse(assessment.group().get());
             status.group(group.id().toString())
                     .leader(group.leader().orElse(null))
                     .replicas(group.members())
@@ -103,13 +107,18 @@ final class VolumeStatusAssembler {
                 volume.getStatus() == null ? null : volume.getStatus().conditions(),
                 volume.getMetadata().getGeneration(),
                 now);
-        Optional<Explanation> loss = assessment.possibleLoss();
+        Optional<Explanation> lostKey = lostKey(volume, cluster).filter(any -> assessment.ready());
+        Optional<Explanation> loss = assessment
+                .possibleLoss()
+                .or(() -> lostKey.map(
+                        why -> new Explanation(Moorage.DATA_UNAVAILABLE, "it serves requests, but " + why.message())));
         conditions.set(Moorage.READY, assessment.ready() && loss.isEmpty(), loss.orElse(assessment.readiness()));
         conditions.set(
                 Moorage.PROGRESSING,
                 assessment.progressing().isPresent(),
                 assessment.progressing().orElse(StatusConditions.IDLE));
-        Optional<Explanation> degraded = join(assessment.degraded(), scheduleMistake(volume, cluster, now));
+        Optional<Explanation> degraded = 
+                join(join(assessment.degraded(), lostKey), scheduleMistake(volume, cluster, now));
         if (degraded.isPresent()) {
             conditions.set(Moorage.DEGRADED, true, degraded.get());
         } else if (assessment.volume().isPresent()) {
@@ -119,6 +128,22 @@ final class VolumeStatusAssembler {
                     Moorage.DEGRADED, assessment.readiness().reason(), "the state of its replicas is unknown");
         }
         return conditions.list();
+    }
+
+    private static Optional<Explanation> lostKey(Volume volume, StorageCluster cluster) {
+        String name = volume.getMetadata().getName();
+        return volumesWithLostKeys(cluster).contains(name)
+                ? Optional.of(new Explanation(
+                        Moorage.S3_KEY_LOST,
+                        ClusterSnapshot.describeLoss(name, "objects need a key for SSE-S3 that the cluster lacks")))
+                : Optional.empty();
+    }
+
+    /** @param cluster null if it does not exist */
+    static List<String> volumesWithLostKeys(StorageCluster cluster) {
+        return cluster == null || cluster.getStatus() == null
+                ? List.of()
+                : cluster.getStatus().volumesWithLostKeys();
     }
 
     private static Optional<Explanation> scheduleMistake(Volume volume, StorageCluster cluster, Instant now) {

@@ -31,7 +31,7 @@ class S3KeyCheckTest {
                 keys,
                 CLUSTER.client(),
                 new ClusterSnapshot(CLUSTER.client().admin().describe(Duration.ofMinutes(1))));
-        return check.problem();
+        return check.verdict().problem();
     }
 
     @Test
@@ -62,7 +62,16 @@ class S3KeyCheckTest {
         assertThat(step(check, keys("C"))).as("after a restart").isPresent();
         assertThat(step(check, keys("B"))).as("the key is back").isEmpty();
         assertThat(step(check, keys("C"))).isPresent();
+        assertThat(check.verdict().volumes()).containsExactly("box");
+        S3KeyCheck withoutKeys = new S3KeyCheck();
+        assertThat(step(withoutKeys, ClusterKeys.NONE)).isPresent();
+        assertThat(withoutKeys.verdict().mayDrawDefaultKey()).isFalse();
+
         box.delete("a", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
+        assertThat(step(withoutKeys, ClusterKeys.NONE)).isEmpty();
+        assertThat(withoutKeys.verdict().mayDrawDefaultKey()).isTrue();
         assertThat(step(check, keys("C"))).isEmpty();
+        assertThat(check.verdict().volumes()).isEmpty();
+        assertThat(check.verdict().mayDrawDefaultKey()).isFalse();
     }
 }

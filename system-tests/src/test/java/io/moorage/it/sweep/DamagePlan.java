@@ -36,6 +36,10 @@ final class DamagePlan {
 
     private static final int TRIFLES = 3;
 
+    /** These files take most of a real disk, so they get a second turn. */
+    private static final List<FileKind> BULK =
+            List.of(FileKind.BLOB, FileKind.TABLE, FileKind.EXTENTS, FileKind.RAFT_LOG, FileKind.EXTENT_INDEX);
+
     final Moment moment;
     private final Reach reach;
     private final Harm harm;
@@ -64,6 +68,11 @@ final class DamagePlan {
     /** Returns the damages, the main one first. */
     List<Damage> inflict() throws IOException {
         Map<FileKind, List<Path>> files = FileKind.survey(template.site.root);
+        if (moment == Moment.RUNNING) {
+            // Writing to a loaded library changes the code of the process, which a failing disk does not do.
+            files.values().forEach(paths -> paths.removeIf(file -> file.toString().endsWith(".so")));
+            files.values().removeIf(List::isEmpty);
+        }
         if (reach == Reach.ALL_COPIES) {
             return hitAllCopies(files);
         }
@@ -79,8 +88,9 @@ final class DamagePlan {
                 .toList();
         Finding.unless(files.keySet().containsAll(named), "plan", "the directory lacks one of the kinds " + named);
         List<FileKind> kinds = named.isEmpty()
-                ? files.keySet().stream()
-                        .filter(kind -> kind.cost != Cost.TRIFLE)
+                ? Stream.concat(
+                                files.keySet().stream().filter(kind -> kind.cost != Cost.TRIFLE),
+                                BULK.stream().filter(files::containsKey))
                         .toList()
                 : named;
         FileKind main = kinds.get(Math.floorMod(seed, kinds.size()));

@@ -4,7 +4,9 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.moorage.cli.rest.AccessKey;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.Volume;
 import io.moorage.it.sweep.Item.State;
 import io.moorage.it.sweep.Site.Layout;
@@ -75,6 +77,7 @@ final class Filling {
                 .resources(StorageCluster.class)
                 .withName("local")
                 .patch(merge, new ObjectMapper().writeValueAsString(Map.of("spec", spec)));
+        awaitUpdate(site);
         volumes(site.layout).forEach((volume, options) -> {
             if (site.kubernetes().resources(Volume.class).withName(volume).get() == null) {
                 site.must(Stream.concat(Stream.of("volume", "create", volume), options.stream())
@@ -96,6 +99,22 @@ final class Filling {
             READER.write(key);
             site.must("user", "create", "reader", "--grant", "plain:ReadOnly", "--import-key", key.toString());
         }
+    }
+
+    /** New settings restart the nodes of a cluster one by one, and an encrypted volume is created only while all run. */
+    private static void awaitUpdate(Site site) {
+        Finding.unlessSoon("fill", Site.COMMAND_LIMIT, () -> {
+            StorageCluster cluster = site.kubernetes()
+                    .resources(StorageCluster.class)
+                    .withName("local")
+                    .require();
+            StorageClusterStatus status = cluster.getStatus();
+            boolean isUpdated = cluster.getMetadata().getGeneration().equals(status.observedGeneration())
+                    && status.conditions().stream()
+                            .anyMatch(condition -> condition.getType().equals(Moorage.PROGRESSING)
+                                    && condition.getStatus().equals("False"));
+            return isUpdated ? "" : "the cluster is " + status.conditions();
+        });
     }
 
     void writeFirstGeneration() throws IOException {

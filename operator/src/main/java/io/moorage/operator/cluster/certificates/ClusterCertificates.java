@@ -80,6 +80,15 @@ public final class ClusterCertificates implements AutoCloseable {
      */
     public record CertificateRound(TlsStatus status, Optional<Explanation> problem, boolean busy) {}
 
+    /** Whether stored objects need a default key for SSE-S3 that the cluster had before. */
+    public enum FormerKeyUse {
+        /** Kubernetes has no trace of earlier disks or keys. */
+        NEW_CLUSTER,
+        POSSIBLE,
+        /** A search of all volumes has found no such object. */
+        NONE
+    }
+
     public ClusterCertificates(EventRecorder events, MeterRegistry registry, InstantSource clock) {
         this(events, registry, clock, Optional.empty());
     }
@@ -120,7 +129,11 @@ public final class ClusterCertificates implements AutoCloseable {
      * @throws io.moorage.operator.cluster.resources.UnappliableException a Secret of ours belongs to something else
      */
     public CertificateRound reconcile(
-            StorageCluster cluster, Collection<Pod> pods, Context<StorageCluster> context, Instant now) {
+            StorageCluster cluster,
+            Collection<Pod> pods,
+            FormerKeyUse keyUse,
+            Context<StorageCluster> context,
+            Instant now) {
         KubernetesClient kubernetes = context.getClient();
         Optional<Explanation> awaited = awaitRestore(cluster, kubernetes, now);
         if (awaited.isPresent()) {
@@ -128,7 +141,7 @@ public final class ClusterCertificates implements AutoCloseable {
         }
         List<Explanation> problems = new ArrayList<>();
         Optional<Map<String, String>> given = givenCertificate(cluster, kubernetes, problems);
-        Request request = request(cluster, kubernetes, given, problems);
+        Request request = request(cluster, kubernetes, given, keyUse, problems);
         Map<TlsObject, Content> present =
                 read(cluster, object -> cached(cluster, object, context).or(() -> stored(cluster, object, kubernetes)));
         Instant seconds = now.truncatedTo(ChronoUnit.SECONDS);
@@ -339,6 +352,7 @@ public final class ClusterCertificates implements AutoCloseable {
             StorageCluster cluster,
             KubernetesClient kubernetes,
             Optional<Map<String, String>> given,
+            FormerKeyUse keyUse,
             List<Explanation> problems) {
         Optional<String> ownAuthority =
                 Optional.ofNullable(cluster.getSpec().tls().caSecretName());
@@ -392,6 +406,7 @@ public final class ClusterCertificates implements AutoCloseable {
                         kubernetes,
                         () -> read(cluster, Names.apiCertificate(cluster), kubernetes)
                                 .map(entries -> entries.get(ClusterKeys.DEFAULT_FILE)),
+                        keyUse,
                         problems));
     }
 

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.StorageCluster;
+import io.moorage.operator.cluster.certificates.ClusterCertificates.FormerKeyUse;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
 import io.moorage.protocol.Reasons;
@@ -23,7 +24,8 @@ import org.jspecify.annotations.NullMarked;
  * The key for SSE-S3 that a cluster has without any set-up.
  *
  * <p>Objects cannot be read without it, so it exists twice. Its own Secret has no owner, and outlives the StorageCluster as the disks do.
- * API servers read a copy beside their certificate. Each is restored from the other; a new key is drawn only if both are gone.
+ * API servers read a copy beside their certificate. Each is restored from the other. If both are gone, a new key is drawn only when no
+ * object needs the former one. A Secret without entries says that the key was lost, and that the disks may still need it.
  * If the Secret gets another key, the one in the copy is added to it as a former key, so objects of both stay readable.
  */
 @NullMarked
@@ -39,14 +41,17 @@ final class DefaultS3Key {
     private DefaultS3Key() {}
 
     /**
-     * Returns the line of the key, and creates its Secret if there is none. Empty if the Secret cannot be used, which adds a problem.
+     * Returns the line of the key, and creates its Secret if there is none. Empty while a lost key may be needed, and if the Secret cannot be
+     * used, which adds a problem.
      *
      * @param copy reads the API servers' copy from Kubernetes, not from a cache
+     * @param use what is known about objects that need a former key
      */
     static Optional<String> keep(
             StorageCluster cluster,
             KubernetesClient kubernetes,
             Supplier<Optional<String>> copy,
+            FormerKeyUse use,
             List<Explanation> problems) {
         String name = Names.s3DefaultKey(cluster);
         Secret secret = kubernetes
@@ -54,10 +59,19 @@ final class DefaultS3Key {
                 .inNamespace(cluster.getMetadata().getNamespace())
                 .withName(name)
                 .get();
-        if (secret == null) {
-            secret = kubernetes
-                    .resource(secret(cluster, copy.get().orElseGet(DefaultS3Key::draw)))
-                    .create();
+        if (secret == null || ClusterCertificates.decode(secret).isEmpty()) {
+            boolean mayDraw = use == FormerKeyUse.NONE || (use == FormerKeyUse.NEW_CLUSTER && secret == null);
+            Optional<String> lines = copy.get().or(() -> mayDraw ? Optional.of(draw()) : Optional.empty());
+            if (lines.isEmpty()) {
+                return Optional.empty();
+            }
+            Secret filled = secret(cluster, lines.get());
+            secret = secret == null
+                    ? kubernetes.resource(filled).create()
+                    : kubernetes
+                            .resource(filled)
+                            .lockResourceVersion(secret.getMetadata().getResourceVersion())
+                            .update();
         }
         String line = ClusterCertificates.decode(secret).getOrDefault(ENTRY, "");
         try {

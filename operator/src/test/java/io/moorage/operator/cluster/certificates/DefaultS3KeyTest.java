@@ -1,5 +1,6 @@
 package io.moorage.operator.cluster.certificates;
 
+import static io.moorage.operator.cluster.certificates.ClusterCertificates.FormerKeyUse.NEW_CLUSTER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -7,6 +8,7 @@ import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.StorageCluster;
+import io.moorage.operator.cluster.certificates.ClusterCertificates.FormerKeyUse;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.keys.KeySources;
 import io.moorage.operator.testing.TestKubernetes;
@@ -17,6 +19,8 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DefaultS3KeyTest {
     private final TestKubernetes kubernetes = new TestKubernetes();
@@ -31,7 +35,7 @@ class DefaultS3KeyTest {
     void keyIsDrawnOnceAndRestoredFromItsCopy() throws IOException {
         kubernetes.cluster("c", 3);
         StorageCluster cluster = kubernetes.get(StorageCluster.class, "c");
-        Optional<String> key = DefaultS3Key.keep(cluster, kubernetes.client(), Optional::empty, problems);
+        Optional<String> key = DefaultS3Key.keep(cluster, kubernetes.client(), Optional::empty, NEW_CLUSTER, problems);
         assertThat(ClusterKeys.parse(KeySources.clusterKeys(kubernetes.client(), cluster), "keys")
                         .current())
                 .contains(ClusterKeys.DEFAULT_NAME);
@@ -40,11 +44,11 @@ class DefaultS3KeyTest {
                         .getMetadata()
                         .getOwnerReferences())
                 .isEmpty();
-        assertThat(DefaultS3Key.keep(cluster, kubernetes.client(), Optional::empty, problems))
+        assertThat(DefaultS3Key.keep(cluster, kubernetes.client(), Optional::empty, NEW_CLUSTER, problems))
                 .isEqualTo(key);
 
         kubernetes.delete(Secret.class, "c-s3-default-key");
-        assertThat(DefaultS3Key.keep(cluster, kubernetes.client(), () -> key, problems))
+        assertThat(DefaultS3Key.keep(cluster, kubernetes.client(), () -> key, NEW_CLUSTER, problems))
                 .isEqualTo(key);
         assertThat(problems).isEmpty();
 
@@ -55,9 +59,32 @@ class DefaultS3KeyTest {
                 .endMetadata()
                 .addToData("keys", "bm8=")
                 .build());
-        assertThat(DefaultS3Key.keep(cluster, kubernetes.client(), () -> key, problems))
+        assertThat(DefaultS3Key.keep(cluster, kubernetes.client(), () -> key, NEW_CLUSTER, problems))
                 .isEmpty();
         assertThat(problems).extracting(Explanation::reason).containsExactly("S3KeyNotUsable");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void noKeyIsDrawnWhileObjectsMayNeedALostOne(boolean hasEmptySecret) throws IOException {
+        kubernetes.cluster("c", 3);
+        StorageCluster cluster = kubernetes.get(StorageCluster.class, "c");
+        if (hasEmptySecret) {
+            kubernetes.create(new SecretBuilder()
+                    .withNewMetadata()
+                    .withName("c-s3-default-key")
+                    .endMetadata()
+                    .build());
+        }
+        FormerKeyUse use = hasEmptySecret ? NEW_CLUSTER : FormerKeyUse.POSSIBLE;
+        assertThat(DefaultS3Key.keep(cluster, kubernetes.client(), Optional::empty, use, problems))
+                .isEmpty();
+        assertThat(KeySources.clusterKeys(kubernetes.client(), cluster)).isEmpty();
+
+        assertThat(DefaultS3Key.keep(cluster, kubernetes.client(), Optional::empty, FormerKeyUse.NONE, problems))
+                .isPresent();
+        assertThat(KeySources.clusterKeys(kubernetes.client(), cluster)).hasSize(1);
+        assertThat(problems).isEmpty();
     }
 
     @Test
@@ -68,9 +95,9 @@ class DefaultS3KeyTest {
         Optional<String> lines = Optional.empty();
         for (int round = 0; round < 3; round++) {
             Optional<String> copy = lines;
-            DefaultS3Key.keep(cluster, kubernetes.client(), Optional::empty, problems);
-            Optional<String> joined = DefaultS3Key.keep(cluster, kubernetes.client(), () -> copy, problems);
-            assertThat(DefaultS3Key.keep(cluster, kubernetes.client(), () -> joined, problems))
+            DefaultS3Key.keep(cluster, kubernetes.client(), Optional::empty, NEW_CLUSTER, problems);
+            Optional<String> joined = DefaultS3Key.keep(cluster, kubernetes.client(), () -> copy, NEW_CLUSTER, problems);
+            assertThat(DefaultS3Key.keep(cluster, kubernetes.client(), () -> joined, NEW_CLUSTER, problems))
                     .isEqualTo(joined);
             List<String> stored = KeySources.clusterKeys(kubernetes.client(), cluster);
             assertThat(stored)
