@@ -62,7 +62,7 @@
     <!-- Runs the tests that the profile "drills" repeats as users run Moorage. CI names a java of the image's version. -->
     <test.imageJava>${java.home}/bin/java</test.imageJava>
     <!-- Long tests that kill processes, cut links and break disks. Only the profile "drills" runs them, and the *IT. -->
-    <test.drills>**/NemesisTest.java, **/LeaderKilledAtEachStepTest.java, **/ReplacedLeaderReadsTest.java, **/DeliberateBugsTest.java, **/NodeFailureTest.java, **/GroupRecoveryTest.java, **/ReplicaRemovalTest.java, **/DataGroupsTest.java, **/SecondSiteTest.java, **/ClockSkewTest.java, **/TornWriteTest.java, **/FullDiskTest.java, **/DiskErrorTest.java, **/ScrubTest.java</test.drills>
+    <test.drills>**/NemesisTest.java, **/LeaderKilledAtEachStepTest.java, **/ReplacedLeaderReadsTest.java, **/DeliberateBugsTest.java, **/NodeFailureTest.java, **/GroupRecoveryTest.java, **/ReplicaRemovalTest.java, **/DataGroupsTest.java, **/SecondSiteTest.java, **/ClockSkewTest.java, **/TornWriteTest.java, **/FullDiskTest.java, **/DiskErrorTest.java, **/ScrubTest.java, **/DamagedMajorityTest.java</test.drills>
 
     <archunit.version>1.5.0</archunit.version>
     <awssdk.version>2.31.78</awssdk.version>

@@ -75,6 +75,10 @@ final class DiskFaults {
                 damage.recheck(reading.view());
             }
         }
+        if (damage.isStranded()) {
+            // Two damaged members would otherwise wait for each other to become healthy.
+            damage.mendContents(replica::mendInline);
+        }
     }
 
     /** A replica that cannot write extents still votes, and serves those that it has. But it does not lead. */

@@ -165,10 +165,13 @@ final class Housekeeping implements AutoCloseable {
         if (replica.hasFailed() && replica.isOutOfSpace()) {
             raft.stopped().stopForSpace(group, replica.failure());
         } else if (replica.hasFailed()) {
+            String reason = replica.failure() + "; restart the node when the cause is fixed";
             if (replica.stateDamage().isAtLeast(StateDamage.Level.FATAL)) {
                 raft.membership().stopDamaged(group, replica.failure());
+                raft.stopped().stopStranded(group, reason);
+            } else {
+                raft.stopped().stop(group, reason);
             }
-            raft.stopped().stop(group, replica.failure() + "; restart the node when the cause is fixed");
         } else if (mustYield) {
             raft.stopped()
                     .stopForSpace(

@@ -2,12 +2,14 @@ package io.moorage.admin.membership;
 
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.DamagedReplicas;
 import io.moorage.client.cluster.GroupShards;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.stripe.ErasureCode;
+import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.util.ArrayList;
@@ -35,7 +37,8 @@ import java.util.TreeMap;
  * @param missingExtents extents that the survivor's state refers to and it has no good copy of: these files cannot be
  *     read
  * @param completeShards in a striped group, the slots of which a member that answers has all shards
- * @param volumes number of volumes in the group
+ * @param volumes number of volumes in the group; 0 if the survivor cannot tell
+ * @param needsSalvage whether the survivor's replica has stopped for damage, as all others that answer have
  */
 public record GroupRecovery(
         GroupId group,
@@ -48,7 +51,8 @@ public record GroupRecovery(
         long commitIndex,
         long missingExtents,
         int completeShards,
-        long volumes) {
+        long volumes,
+        boolean needsSalvage) {
 
     /** Ids of all members but the survivor. */
     public List<String> excluded() {
@@ -62,7 +66,10 @@ public record GroupRecovery(
         List<String> losses = new ArrayList<>();
         losses.add("whatever was acknowledged by " + lost + " and had not reached " + survivor
                 + ", whose log ends at index " + lastLogIndex + " of term " + lastLogTerm + ", is lost");
-        if (lastLogIndex > commitIndex) {
+        if (needsSalvage) {
+            losses.add("the replica on " + survivor + " is damaged too, and continues with its readable records;"
+                    + " run `moorage fsck` for each volume afterwards, which names the lost files");
+        } else if (lastLogIndex > commitIndex) {
             losses.add("up to " + (lastLogIndex - commitIndex) + " log entries behind index " + commitIndex
                     + " take effect, though some may never have been acknowledged");
         }
@@ -103,7 +110,8 @@ public record GroupRecovery(
                     "it was recovered already, as group " + cluster.successors().get(id));
         }
         GroupSnapshot group = cluster.group(id)
-                .filter(each -> each.replicas().values().stream().anyMatch(replica -> replica.getMembersCount() > 0))
+                .filter(each -> !new DamagedReplicas(each).memberIds().isEmpty()
+                        || each.replicas().values().stream().anyMatch(replica -> replica.getMembersCount() > 0))
                 .orElseThrow(() -> new MoorageException(
                         ErrorCode.ERROR_CODE_GROUP_NOT_FOUND,
                         "no storage node that answers has a replica from which group " + id
@@ -129,21 +137,16 @@ public record GroupRecovery(
                     "a majority of its members answers (" + replicas.keySet()
                             + "): they will elect a leader, and no data has to be given up");
         }
+        if (replicas.isEmpty()) {
+            return planSalvage(cluster, new DamagedReplicas(group), lost);
+        }
         // The replica with the longest log knows the members best.
         List<String> members = Members.ids(group.longestLog().getMembersList());
         List<String> silent = members.stream()
                 .filter(member -> !replicas.containsKey(member))
                 .sorted()
                 .toList();
-        List<String> unnamed = silent.stream()
-                .filter(member -> !lost.contains(member) && !lost.contains(Members.nameOf(member)))
-                .toList();
-        if (!unnamed.isEmpty()) {
-            throw unsafe(
-                    id,
-                    "its members " + unnamed + " do not answer, and are not among the lost ones " + lost
-                            + ": bring them back, or name them as well if they are lost permanently");
-        }
+        requireNamed(id, silent, lost);
         String survivor = replicas.entrySet().stream()
                 .filter(replica -> group.is(ReplicaHealth.VOTING, replica.getKey()))
                 .max(Map.Entry.<String, ReplicaInfo>comparingByValue(
@@ -169,7 +172,51 @@ public record GroupRecovery(
                 continues.getCommitIndex(),
                 continues.getMissingExtents(),
                 group.shards().map(GroupShards::countComplete).orElse(0),
-                continues.getVolumes());
+                continues.getVolumes(),
+                false);
+    }
+
+    private static GroupRecovery planSalvage(ClusterSnapshot cluster, DamagedReplicas damaged, Set<String> lost) {
+        GroupId id = damaged.group().id();
+        List<String> members = damaged.memberIds();
+        requireNamed(
+                id,
+                members.stream().filter(member -> damaged.log(member).isEmpty()).toList(),
+                lost);
+        String survivor = damaged.longest(member -> members.contains(member) && !isNamed(member, lost))
+                .orElseThrow(() -> unsafe(id, "all its members are among the lost ones " + lost + "; leave one out"));
+        ClosedLog log = damaged.log(survivor).orElseThrow();
+        return new GroupRecovery(
+                id,
+                survivor,
+                cluster.node(survivor).orElseThrow().address(),
+                members.stream()
+                        .filter(member -> !member.equals(survivor))
+                        .sorted()
+                        .toList(),
+                List.of(),
+                log.getLastTerm(),
+                log.getLastIndex(),
+                log.getLastIndex(),
+                0,
+                0,
+                0,
+                true);
+    }
+
+    private static boolean isNamed(String member, Set<String> lost) {
+        return lost.contains(member) || lost.contains(Members.nameOf(member));
+    }
+
+    private static void requireNamed(GroupId id, List<String> silent, Set<String> lost) {
+        List<String> unnamed =
+                silent.stream().filter(member -> !isNamed(member, lost)).toList();
+        if (!unnamed.isEmpty()) {
+            throw unsafe(
+                    id,
+                    "its members " + unnamed + " do not answer, and are not among the lost ones " + lost
+                            + ": bring them back, or name them as well if they are lost permanently");
+        }
     }
 
     private static MoorageException unsafe(GroupId group, String why) {

@@ -9,6 +9,7 @@ import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.users.Users;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.DamagedReplicas;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.sdk.model.HealthReport;
@@ -127,7 +128,10 @@ public final class HealthApi {
         degraded |= nodes.stream().anyMatch(node -> !node.view().reachable());
         ClusterSnapshot cluster =
                 new ClusterSnapshot(nodes.stream().map(ManagedNode::view).toList());
-        String stopped = unavailable ? stoppedReplica(cluster) : "";
+        String stopped = cluster.groups().stream()
+                .flatMap(group -> new DamagedReplicas(group).advice().stream())
+                .findFirst()
+                .orElse(unavailable ? stoppedReplica(cluster) : "");
         for (String trouble :
                 List.of(stopped, possibleLoss(cluster, volumes), plane.trouble(), plane.missingReplicas())) {
             if (!trouble.isEmpty()) {

@@ -34,7 +34,7 @@ public final class RecoverCommand extends CliCommand {
             required = true,
             split = ",",
             paramLabel = "NODE",
-            description = "nodes that are lost permanently; name every member that does not answer")
+            description = "nodes that are lost permanently; name every member that does not answer or is damaged")
     private List<String> lost;
 
     @Option(names = "--accept-data-loss", description = "recover the groups, rather than only print the plan")
@@ -87,7 +87,8 @@ public final class RecoverCommand extends CliCommand {
     }
 
     private void print(GroupInfo.RecoveryPlan plan) {
-        String group = "group " + plan.group() + " (" + Units.count(plan.volumes(), "volume", "volumes") + ")";
+        String group = "group " + plan.group()
+                + (plan.volumes() == 0 ? "" : " (" + Units.count(plan.volumes(), "volume", "volumes") + ")");
         String survivor = plan.survivor();
         session.print(
                 plan.recoveredAs() != null

@@ -187,7 +187,9 @@ public final class GroupSnapshot {
                                 .filter(GroupSnapshot::isSuspended)
                                 .isPresent())
                 .count();
-        boolean hasMembers = replicas.values().stream().anyMatch(GroupSnapshot::knowsMembers);
+        boolean hasMembers = replicas.values().stream()
+                .anyMatch(replica ->
+                        knowsMembers(replica) || replica.getClosedLog().getMembersCount() > 1);
         return hasMembers && voting <= members.size() / 2;
     }
 
@@ -283,7 +285,7 @@ public final class GroupSnapshot {
      */
     public Optional<String> problem(int desiredMembers) {
         if (leader.isEmpty()) {
-            return fullDisk().or(() -> Optional.of("it has no leader"));
+            return fullDisk().or(new DamagedReplicas(this)::advice).or(() -> Optional.of("it has no leader"));
         }
         if (members().size() < desiredMembers) {
             return Optional.of("it has " + members().size() + " of " + desiredMembers + " replicas");

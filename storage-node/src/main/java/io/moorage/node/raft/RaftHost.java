@@ -247,6 +247,7 @@ public final class RaftHost implements AutoCloseable {
                     .setState(status.state())
                     .setReason(status.reason());
             superseded.predecessors(group).forEach(former -> info.addPredecessors(GroupId.bytes(former)));
+            stopped.closedLog(group).ifPresent(info::setClosedLog);
             encrypted.describe(group, info);
             all.add(info.build());
         });

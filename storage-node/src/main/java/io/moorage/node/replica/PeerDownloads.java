@@ -14,6 +14,7 @@ import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.OpenCheckpointRequest;
 import io.moorage.protocol.v1.OpenCheckpointResponse;
 import io.moorage.protocol.v1.ReadCheckpointFileRequest;
+import io.moorage.protocol.v1.ReadInlineRequest;
 import io.moorage.protocol.v1.ReplicaServiceGrpc;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.slf4j.Logger;
@@ -74,6 +76,29 @@ final class PeerDownloads {
             }
         }
         throw last;
+    }
+
+    /** Asks the members in turn for the bytes of an inline extent, until {@code accepts} returns true. Returns whether it did. */
+    boolean inline(GroupStore.ExtentRef extent, Predicate<ByteString> accepts) {
+        ReadInlineRequest request = ReadInlineRequest.newBuilder()
+                .setGroupId(groupId)
+                .setVolumeId(extent.volumeId())
+                .setIdHigh(extent.idHigh())
+                .setIdLow(extent.idLow())
+                .build();
+        for (Member member : members.get()) {
+            try {
+                if (accepts.test(ReplicaServiceGrpc.newBlockingStub(client.channel(member.getServiceAddress()))
+                        .withDeadlineAfter(2, TimeUnit.SECONDS)
+                        .readInline(request)
+                        .getData())) {
+                    return true;
+                }
+            } catch (StatusRuntimeException e) {
+                LOG.debug("group {}: {} gives no inline extent: {}", group, member.getNodeId(), e.toString());
+            }
+        }
+        return false;
     }
 
     private GroupStore.Position stateFrom(String address, Path directory, long minIndex) throws IOException {

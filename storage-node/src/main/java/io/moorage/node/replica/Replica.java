@@ -469,6 +469,16 @@ public final class Replica {
         return !stateDirectory.movesBlobs;
     }
 
+    /** Fetches the bytes of a small file from another member, and stores them again. Returns false if no member delivers them. */
+    public boolean mendInline(GroupStore.ExtentRef extent) {
+        return peers.inline(extent, bytes -> {
+            // The view keeps the state from being replaced or closed.
+            try (Reading reading = readNow()) {
+                return store.mendInline(extent, bytes);
+            }
+        });
+    }
+
     public StateDamage stateDamage() {
         return stateDamage;
     }

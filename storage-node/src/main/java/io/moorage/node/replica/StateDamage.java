@@ -4,19 +4,25 @@ import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.kv.RocksKeyValueStore;
+import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.LostContent;
 import io.moorage.node.store.StoreView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Remembers, also across restarts, that records of a replica's state cannot be read. Such a replica is rebuilt when all other members are
- * healthy, and an only copy is salvaged. Until then it serves its other records but does not count as complete. Thread-safe.
+ * healthy, and an only copy is salvaged. Until then it serves its other records, fetches unreadable small files from the other members,
+ * and does not count as complete. Thread-safe.
  */
 @NullMarked
 public final class StateDamage {
@@ -24,6 +30,8 @@ public final class StateDamage {
 
     /** A recheck reads the whole state, so the pause after it is this many times as long. */
     private static final int RECHECK_PAUSE_FACTOR = 20;
+
+    private static final Duration MEND_TURN = Duration.ofSeconds(1);
 
     /** Findings only raise the level. A salvage, a new state or a recheck lowers it. */
     public enum Level {
@@ -43,6 +51,7 @@ public final class StateDamage {
     private final Path file;
     private volatile Level level = Level.NONE;
     private volatile Set<Long> volumes = Set.of();
+    private final Queue<GroupStore.ExtentRef> unreadable = new ConcurrentLinkedQueue<>();
     private volatile boolean isStranded;
     private volatile String advice = "";
     private volatile long checkedVersion = -1;
@@ -117,6 +126,7 @@ public final class StateDamage {
             level = next;
             isStranded = false;
             volumes = Set.of();
+            unreadable.clear();
             checkedVersion = -1;
             try {
                 if (next == Level.NONE) {
@@ -144,7 +154,7 @@ public final class StateDamage {
         };
     }
 
-    /** Whether the unreadable files may have been deleted or replaced since the last {@link #recheck}, whose pause has passed. */
+    /** Whether the unreadable files may have been mended, deleted or replaced since the last {@link #recheck}, whose pause has passed. */
     public boolean isRecheckDue(long version) {
         return isKnown() && version != checkedVersion && System.nanoTime() - nextCheckNanos >= 0;
     }
@@ -165,6 +175,8 @@ public final class StateDamage {
             if (view.hasReadErrors()) {
                 raise(Level.CONTENTS);
             }
+            unreadable.clear();
+            unreadable.addAll(view.unreadableInline());
             volumes = found;
             if (volumes.isEmpty()) {
                 forgetContents();
@@ -174,6 +186,24 @@ public final class StateDamage {
         } finally {
             checkedVersion = view.version();
             nextCheckNanos = startNanos + RECHECK_PAUSE_FACTOR * (System.nanoTime() - startNanos);
+        }
+    }
+
+    /**
+     * Tries for about a second to mend the small contents that the last {@link #recheck} could not read. A member that does not answer
+     * may have them, so later calls try the others again.
+     *
+     * @param mend returns whether it has stored the content again
+     */
+    public void mendContents(Predicate<GroupStore.ExtentRef> mend) {
+        long endNanos = System.nanoTime() + MEND_TURN.toNanos();
+        for (int left = unreadable.size(); left > 0 && System.nanoTime() - endNanos < 0; left--) {
+            GroupStore.ExtentRef extent = unreadable.poll();
+            if (extent != null && mend.test(extent)) {
+                checkedVersion = -1;
+            } else if (extent != null) {
+                unreadable.add(extent);
+            }
         }
     }
 

@@ -70,6 +70,8 @@ public final class StateSalvage implements AutoCloseable {
         this.stateDirectory = stateDirectory;
         this.damage = damage;
         this.resources = resources;
+        // A recovered group has not been opened under its new id.
+        resources.keys().load(group);
         this.dataKey = resources.keys().active(group);
         this.cipher = new LogCipher(resources.keys(), group);
         stateDirectory.deleteIncompleteCopies();

@@ -67,6 +67,7 @@ public final class CallerRoles implements ServerInterceptor {
             allow(NodeServiceGrpc.getEraseReplicaMethod(), Set.of(OPERATOR)),
             allow(ReplicaServiceGrpc.getCurrentTermMethod(), NODES),
             allow(ReplicaServiceGrpc.getPreVoteMethod(), NODES),
+            allow(ReplicaServiceGrpc.getReadInlineMethod(), NODES),
             allow(ReplicaServiceGrpc.getOpenCheckpointMethod(), NODES),
             allow(ReplicaServiceGrpc.getReadCheckpointFileMethod(), NODES),
             allow(ReplicaServiceGrpc.getCloseCheckpointMethod(), NODES));

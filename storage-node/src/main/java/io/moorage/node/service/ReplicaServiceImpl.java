@@ -3,8 +3,10 @@ package io.moorage.node.service;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.replica.Checkpoints;
+import io.moorage.node.replica.Replica;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.v1.CheckpointChunk;
 import io.moorage.protocol.v1.CloseCheckpointRequest;
@@ -16,6 +18,8 @@ import io.moorage.protocol.v1.OpenCheckpointResponse;
 import io.moorage.protocol.v1.PreVoteRequest;
 import io.moorage.protocol.v1.PreVoteResponse;
 import io.moorage.protocol.v1.ReadCheckpointFileRequest;
+import io.moorage.protocol.v1.ReadInlineRequest;
+import io.moorage.protocol.v1.ReadInlineResponse;
 import io.moorage.protocol.v1.ReplicaServiceGrpc;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -61,6 +65,21 @@ public final class ReplicaServiceImpl extends ReplicaServiceGrpc.ReplicaServiceI
                         .setNodeId(raft.nodeId())
                         .setGranted(raft.leaderWatch().grants(GrpcCalls.groupId(request.getGroupId()), request))
                         .build());
+    }
+
+    @Override
+    public void readInline(ReadInlineRequest request, StreamObserver<ReadInlineResponse> observer) {
+        GrpcCalls.answer(executor, observer, () -> {
+            Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
+            try (Replica.Reading reading = replica.readNow()) {
+                return ReadInlineResponse.newBuilder()
+                        .setData(reading.view()
+                                .storedInline(request.getVolumeId(), request.getIdHigh(), request.getIdLow()))
+                        .build();
+            } catch (StoreIoException e) {
+                return ReadInlineResponse.getDefaultInstance();
+            }
+        });
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.moorage.node.store.command.Versions;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.CommandTraits;
+import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -247,7 +248,7 @@ public final class GroupStore implements AutoCloseable {
      *
      * @throws RuntimeException the state has not changed, and this replica must stop
      */
-    public ApplyOutcome apply(long term, long index, CommandBatch batch) {
+    public synchronized ApplyOutcome apply(long term, long index, CommandBatch batch) {
         Set<Integer> unreadable = new HashSet<>();
         while (true) {
             int known = unreadable.size();
@@ -334,6 +335,25 @@ public final class GroupStore implements AutoCloseable {
             store.write(List.of(), List.of(new KeyValueStore.Mutation(Family.META, Keys.APPLIED, next.toBytes())));
             moveTo(next);
         }
+    }
+
+    /**
+     * Writes an inline extent again whose stored bytes cannot be read. The state stays the same as on all other members, so this needs no
+     * log entry. The monitor keeps a log entry from freeing the extent meanwhile.
+     *
+     * @return false if the bytes are not those of the extent
+     */
+    public synchronized boolean mendInline(ExtentRef extent, ByteString bytes) {
+        if (bytes.isEmpty() || Crc32c.of(bytes) != extent.crc32c()) {
+            return false;
+        }
+        byte[] key = Keys.extent(extent.volumeId(), extent.idHigh(), extent.idLow());
+        try {
+            store.get(Family.DATA, key);
+        } catch (KeyValueStore.StoreIoException e) {
+            store.put(Family.DATA, key, bytes.toByteArray());
+        }
+        return true;
     }
 
     /** Returns the lease time at which the next lease ends, or {@link #NO_LEASES}. */

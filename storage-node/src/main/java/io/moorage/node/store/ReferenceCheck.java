@@ -32,6 +32,7 @@ import java.util.function.Consumer;
 final class ReferenceCheck {
     private static final int MAX_COUNTS = 1_000_000;
     private static final int MAX_FAULTS = 100;
+    private static final int MAX_UNREADABLE = 1000;
 
     private record ExtentId(long high, long low) {}
 
@@ -41,7 +42,9 @@ final class ReferenceCheck {
     /** Inline extents that the disk does not give back. */
     private final Set<ExtentId> damaged = new HashSet<>();
 
-    private boolean hasReadErrors;
+    /** The first of the damaged extents that are no markers of a salvage. */
+    private final Set<GroupStore.ExtentRef> unreadable = new LinkedHashSet<>();
+
     private long logicalBytes;
     private long storedBytes;
     private long hiddenEntries;
@@ -201,16 +204,23 @@ final class ReferenceCheck {
             isDamaged = bytes != null && LostContent.isMarker(bytes, extent);
         } catch (StoreIoException e) {
             isDamaged = true;
-            hasReadErrors = true;
+            if (unreadable.size() < MAX_UNREADABLE) {
+                unreadable.add(new GroupStore.ExtentRef(
+                        volume.getId(),
+                        extent.getIdHigh(),
+                        extent.getIdLow(),
+                        extent.getStoredLength(),
+                        extent.getCrc32C()));
+            }
         }
         if (isDamaged && damaged.size() < MAX_FAULTS) {
             damaged.add(new ExtentId(extent.getIdHigh(), extent.getIdLow()));
         }
     }
 
-    /** Whether {@link #run} has met damaged bytes, and not only the markers of a salvage. */
-    boolean hasReadErrors() {
-        return hasReadErrors;
+    /** Returns the first inline extents whose bytes {@link #run} could not read from the disk. */
+    Set<GroupStore.ExtentRef> unreadable() {
+        return unreadable;
     }
 
     private void nameDamaged() {

@@ -60,7 +60,7 @@ public final class StoreView implements AutoCloseable {
     /** The volume that was read last, or null. One request needs it several times. */
     private Volume recent;
 
-    private boolean hasReadErrors;
+    private final Set<GroupStore.ExtentRef> unreadable = new HashSet<>();
 
     /**
      * A page of a listing of keys.
@@ -558,7 +558,7 @@ public final class StoreView implements AutoCloseable {
         }
         ReferenceCheck check = new ReferenceCheck(view, checked);
         CheckReferencesResponse.Builder result = check.run().toBuilder();
-        hasReadErrors |= check.hasReadErrors();
+        unreadable.addAll(check.unreadable());
         for (Volume lender : new Lenders(volumes()).withLenders(volume)) {
             if (lender.hasTombstone()) {
                 for (String fault : new ReferenceCheck(view, lender).run().getFaultsList()) {
@@ -572,7 +572,18 @@ public final class StoreView implements AutoCloseable {
 
     /** Whether a check of this view has met damaged bytes, and not only the markers of a salvage. */
     public boolean hasReadErrors() {
-        return hasReadErrors;
+        return !unreadable.isEmpty();
+    }
+
+    /** Returns the first inline extents of each volume whose bytes a check of this view could not read from the disk. */
+    public Set<GroupStore.ExtentRef> unreadableInline() {
+        return Set.copyOf(unreadable);
+    }
+
+    /** Returns all stored bytes of an inline extent, unverified; none if it has been freed. */
+    public ByteString storedInline(long volume, long idHigh, long idLow) {
+        byte[] bytes = view.get(Family.DATA, Keys.extent(volume, idHigh, idLow));
+        return bytes == null ? ByteString.EMPTY : UnsafeByteOperations.unsafeWrap(bytes);
     }
 
     /** Returns the ids of the volumes in which an entry has inline bytes that are damaged or lost. Reads all of them. */
@@ -582,7 +593,7 @@ public final class StoreView implements AutoCloseable {
             ReferenceCheck check = new ReferenceCheck(view, volume);
             if (!volume.hasCopying() && check.run().getDamagedCount() > 0) {
                 ids.add(volume.getId());
-                hasReadErrors |= check.hasReadErrors();
+                unreadable.addAll(check.unreadable());
             }
         }
         return Set.copyOf(ids);

@@ -1,5 +1,6 @@
 package io.moorage.it.sweep;
 
+import com.google.common.base.Splitter;
 import io.moorage.sdk.model.CheckReport;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,7 +19,8 @@ final class Administrator {
     private static final Pattern CREATE = Pattern.compile("(?:`touch|[Cc]reate the file) (/[^\\s`,;]*\\w)");
     private static final Pattern MOVE_AWAY = Pattern.compile("(/[^\\s`,;:]+)[^/\\n]*(?:[Mm]ove it away|[Dd]elete it)");
     private static final Pattern RESTART =
-            Pattern.compile("(?i)restart (the|this) (storage )?(node|server)|start (it )?again");
+            Pattern.compile("(?i)restart (the|this) (storage )?(node|server)|start (it )?again|a restart of");
+    private static final Pattern RECOVER = Pattern.compile("`moorage (recover [^`]+)`, and repeat it with --accept-data-loss");
 
     private final Site site;
     private int starts;
@@ -57,6 +59,14 @@ final class Administrator {
     void attend() {
         Finding.unlessSoon("available", () -> {
             Site.Answer status = site.run("status");
+            Matcher recover = RECOVER.matcher(status.text());
+            if (recover.find()) {
+                hasAcceptedLoss = true;
+                site.run(Splitter.on(' ')
+                        .splitToStream(recover.group(1) + " --accept-data-loss")
+                        .toArray(String[]::new));
+                return status.text();
+            }
             if (follow(status.text())) {
                 restart();
                 status = site.run("status");

@@ -28,13 +28,17 @@ final class DamagePlan {
         RUNNING
     }
 
-    /** In a cluster: one file of one node, or each place that stores one of a user's files. */
+    /** In a cluster: one file of one node, each place that stores one of a user's files, or two of these places. */
     enum Reach {
         ONE_COPY,
+        TWO_COPIES,
         ALL_COPIES
     }
 
     private static final int TRIFLES = 3;
+
+    /** Where a user's file is hit. The smallest one is longer. */
+    private static final int OFFSET = 300;
 
     /** These files take most of a real disk, so they get a second turn. */
     private static final List<FileKind> BULK =
@@ -58,11 +62,11 @@ final class DamagePlan {
         harm = any(allowed(List.of(Harm.values())));
         reach = template.site.layout == Layout.SERVE
                 ? Reach.ONE_COPY
-                : any(allowed(List.of(Reach.ONE_COPY, Reach.ONE_COPY, Reach.ALL_COPIES)));
+                : any(allowed(List.of(Reach.ONE_COPY, Reach.ONE_COPY, Reach.TWO_COPIES, Reach.ALL_COPIES)));
     }
 
     boolean leavesGoodCopies() {
-        return template.site.layout == Layout.CLUSTER && reach == Reach.ONE_COPY;
+        return template.site.layout == Layout.CLUSTER && reach != Reach.ALL_COPIES;
     }
 
     /** Returns the damages, the main one first. */
@@ -73,8 +77,8 @@ final class DamagePlan {
             files.values().forEach(paths -> paths.removeIf(file -> file.toString().endsWith(".so")));
             files.values().removeIf(List::isEmpty);
         }
-        if (reach == Reach.ALL_COPIES) {
-            return hitAllCopies(files);
+        if (reach != Reach.ONE_COPY) {
+            return hitCopies(files);
         }
         if (template.site.layout == Layout.CLUSTER) {
             String node = "-node-" + random.nextInt(3) + "/";
@@ -110,15 +114,24 @@ final class DamagePlan {
     }
 
     /** Finds the copies by their bytes. A coded file is hit in both data shards of its first stripe. */
-    private List<Damage> hitAllCopies(Map<FileKind, List<Path>> files) throws IOException {
-        FileKind kind = any(allowed(List.of(FileKind.BLOB, FileKind.EXTENTS)));
+    private List<Damage> hitCopies(Map<FileKind, List<Path>> files) throws IOException {
+        FileKind kind = any(allowed(List.of(FileKind.BLOB, FileKind.TABLE, FileKind.EXTENTS)));
+        String directory = switch (kind) {
+            case TABLE -> "tiny/";
+            case BLOB -> "small/";
+            default -> "large/";
+        };
+        // Two of three shards are more than the code of that volume tolerates.
+        Set<String> volumes = reach == Reach.ALL_COPIES
+                ? Set.of("plain", "notes", "versions", "coded")
+                : Set.of("plain", "notes", "versions");
         Item item = any(template.manifest.items().stream()
-                .filter(each -> Set.of("plain", "notes", "versions", "coded").contains(each.volume()))
-                .filter(each -> each.key().startsWith(kind == FileKind.BLOB ? "small/" : "large/"))
+                .filter(each -> volumes.contains(each.volume()) && each.key().startsWith(directory))
                 .toList());
         List<Integer> offsets = kind == FileKind.EXTENTS && item.volume().equals("coded")
-                ? List.of(9000, 9000 + ErasureCode.CELL_BYTES)
-                : List.of(9000);
+                ? List.of(OFFSET, OFFSET + ErasureCode.CELL_BYTES)
+                : List.of(OFFSET);
+        String spared = reach == Reach.TWO_COPIES ? "-node-" + random.nextInt(3) + "/" : "no node";
         List<Damage> damages = new ArrayList<>();
         for (Path file : files.get(kind)) {
             byte[] stored = Files.readAllBytes(template.site.root.resolve(file));
@@ -126,7 +139,7 @@ final class DamagePlan {
                     .mapToInt(offset -> Bytes.indexOf(stored, Arrays.copyOfRange(item.bytes(), offset, offset + 32)))
                     .filter(at -> at >= 0)
                     .findFirst();
-            if (place.isPresent()) {
+            if (place.isPresent() && !file.toString().contains(spared)) {
                 damages.add(Damage.inflict(template, kind, harm, file, place.getAsInt()));
             }
         }

@@ -42,6 +42,9 @@ final class Filling {
     private static final int SMALL = 20_000;
     private static final int LARGE = 200_000;
 
+    /** Smaller extents keep their copies. */
+    private static final int CODED = 300_000;
+
     private final Site site;
     private final List<Item> items = new ArrayList<>();
 
@@ -138,7 +141,7 @@ final class Filling {
         if (site.layout == Layout.CLUSTER) {
             Finding.unlessSoon(
                     "fill",
-                    () -> site.api().volumes().get("coded").redundancy().codedBytes() >= 6 * LARGE
+                    () -> site.api().volumes().get("coded").redundancy().codedBytes() >= 6 * CODED
                             ? ""
                             : "nothing is coded");
         }
@@ -157,7 +160,7 @@ final class Filling {
                 add(Item.file(volume, "tiny/" + i + suffix, 500));
                 add(Item.file(volume, "small/" + i + suffix, SMALL));
                 if (!Set.of("notes", "archive").contains(volume)) {
-                    add(Item.file(volume, "large/" + i + suffix, LARGE));
+                    add(Item.file(volume, "large/" + i + suffix, volume.equals("coded") ? CODED : LARGE));
                 }
             }
         }

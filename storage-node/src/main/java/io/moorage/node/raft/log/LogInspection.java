@@ -6,6 +6,7 @@ import io.moorage.node.replica.ReplicaData;
 import io.moorage.node.replica.StateDamage;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SystemFiles;
+import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -167,6 +168,32 @@ public final class LogInspection {
         forgetEnd(logs, group);
         LogFloors.forget(directory, group);
         return quarantine;
+    }
+
+    /** Reads the members and the end of a closed log, also of a quarantined one. What cannot be read is left empty. */
+    public ClosedLog describe(UUID group) {
+        ClosedLog.Builder closed = ClosedLog.newBuilder();
+        try {
+            Path log = locate(logs, group);
+            LogFiles segments = new LogFiles(log);
+            closed.setLastIndex(Math.max(0, segments.end()))
+                    .setLastTerm(segments.lastTerm())
+                    .addAllMembers(LogDirectory.readMembers(log));
+        } catch (IOException e) {
+            LOG.warn("group {}: cannot read the log of its stopped replica: {}", group, e.toString());
+        }
+        return closed.build();
+    }
+
+    /** Returns the directory of a group's log, which may be quarantined or missing. */
+    public static Path locate(Path logs, UUID group) {
+        Path log = logs.resolve(group.toString());
+        return Files.isDirectory(log) ? log : logs.resolve(group + QUARANTINED);
+    }
+
+    /** Lets the next check of a group's only copy give up what it cannot salvage, as the file {@code accept-loss} does. */
+    public void acceptLoss(UUID group) {
+        accepted.add(group);
     }
 
     /** Deletes a group's quarantined log. */

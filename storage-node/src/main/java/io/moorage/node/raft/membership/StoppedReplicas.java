@@ -1,5 +1,7 @@
 package io.moorage.node.raft.membership;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.extent.Disk;
 import io.moorage.node.raft.group.LocalGroups;
@@ -8,6 +10,7 @@ import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.rpc.CallException;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SystemFiles;
+import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicaState;
 import java.io.IOException;
@@ -47,6 +50,8 @@ public final class StoppedReplicas {
     enum Cause {
         /** The log or the state cannot be written, or the replica is being removed. The next start of the node opens it again. */
         FAILED,
+        /** Like FAILED, for a damaged state that the other members could not replace. */
+        STRANDED,
         /** Opens again when there is space. */
         OUT_OF_SPACE,
         /** Opens again when it has its data keys. */
@@ -80,6 +85,8 @@ public final class StoppedReplicas {
     private final LocalGroups groups;
     private final LogInspection inspection;
     private final Map<UUID, Stopped> stopped = new ConcurrentHashMap<>();
+    private final Cache<Stopped, ClosedLog> closedLogs =
+            Caffeine.newBuilder().weakKeys().build();
 
     /** @param problems of the replicas that {@code inspection} has kept from opening */
     public StoppedReplicas(
@@ -103,7 +110,7 @@ public final class StoppedReplicas {
                             case DAMAGED -> ReplicaState.REPLICA_STATE_DAMAGED;
                             case LOCKED -> ReplicaState.REPLICA_STATE_LOCKED;
                             case REWRITING -> ReplicaState.REPLICA_STATE_REWRITING;
-                            case FAILED, OUT_OF_SPACE -> ReplicaState.REPLICA_STATE_FAILED;
+                            case FAILED, STRANDED, OUT_OF_SPACE -> ReplicaState.REPLICA_STATE_FAILED;
                         },
                         each.reason)));
         return all;
@@ -122,6 +129,18 @@ public final class StoppedReplicas {
     /** Stops a replica that cannot go on, and keeps its data. The next start of the node opens it again. */
     public void stop(UUID group, String reason) throws IOException {
         stop(group, reason, Cause.FAILED);
+    }
+
+    /** Stops a replica whose state is damaged while the other members are not healthy either, and keeps its data. */
+    public void stopStranded(UUID group, String reason) throws IOException {
+        stop(group, reason, Cause.STRANDED);
+    }
+
+    /** Returns what the log holds if the replica has stopped for damage. The log is read once for each stop. */
+    public Optional<ClosedLog> closedLog(UUID group) {
+        return Optional.ofNullable(stopped.get(group))
+                .filter(replica -> replica.cause == Cause.DAMAGED || replica.cause == Cause.STRANDED)
+                .map(replica -> closedLogs.get(replica, any -> inspection.describe(group)));
     }
 
     /** Stops a replica, and keeps its data, until {@link #reopen} finds enough space. */
@@ -173,8 +192,23 @@ public final class StoppedReplicas {
             if (!groups.contains(group)) {
                 return;
             }
-            suspend(group, Cause.REWRITING, "its state is damaged, and is being salvaged");
+            awaitSalvage(group);
         }
+        inspectAndOpen(group);
+    }
+
+    /** Stops a replica if it runs, and notes that it is about to be salvaged. */
+    public synchronized void awaitSalvage(UUID group) throws IOException {
+        suspend(group, Cause.REWRITING, "its state is damaged, and is being salvaged");
+    }
+
+    public boolean isBeingSalvaged(UUID group) {
+        return is(group, Cause.REWRITING);
+    }
+
+    /** Opens a damaged replica that a recovery has made its group's only copy, with all that can be salvaged. Blocks that long. */
+    public void salvageRecovered(UUID group) {
+        inspection.acceptLoss(group);
         inspectAndOpen(group);
     }
 

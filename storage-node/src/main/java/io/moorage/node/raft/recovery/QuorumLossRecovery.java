@@ -1,5 +1,6 @@
 package io.moorage.node.raft.recovery;
 
+import com.google.common.collect.Iterables;
 import io.moorage.node.raft.group.LocalGroups;
 import io.moorage.node.raft.membership.GroupMembership;
 import io.moorage.node.raft.membership.StoppedReplicas;
@@ -9,6 +10,7 @@ import io.moorage.node.replica.Replica;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Member;
@@ -75,8 +77,39 @@ public final class QuorumLossRecovery {
      *     {@code excluded}
      */
     public UUID recover(UUID group, Collection<String> excluded) throws IOException {
+        UUID successor;
         // No group may be created or removed meanwhile.
         synchronized (membership) {
+            Optional<ClosedLog> damaged = stopped.closedLog(group);
+            if (damaged.isEmpty() || superseded.contains(group)) {
+                return recoverRunning(group, excluded);
+            }
+            successor = supersedeDamaged(group, damaged.get(), excluded);
+        }
+        stopped.salvageRecovered(successor);
+        return successor;
+    }
+
+    /** Moves the files of a replica that has stopped for damage to the new group. A salvage needs a group with one member. */
+    private UUID supersedeDamaged(UUID group, ClosedLog log, Collection<String> excluded) throws IOException {
+        ReplicaInfo own = ReplicaInfo.newBuilder()
+                .setLastLogTerm(log.getLastTerm())
+                .setLastLogIndex(log.getLastIndex())
+                .build();
+        List<RaftPeer> members =
+                log.getMembersList().stream().map(RatisClient::peer).toList();
+        requireNoMajority(group, members, List.of(), own, excluded);
+        UUID successor = SupersededGroups.successorId(group, groups.nodeId());
+        LOG.warn("group {}: superseding it by group {}, which salvages this node's damaged replica", group, successor);
+        Succession succession = new Succession(group, successor, log.getLastIndex() + 1);
+        superseded.record(succession);
+        superseded.moveFiles(succession, groups.self());
+        stopped.movedAway(group);
+        stopped.awaitSalvage(successor);
+        return successor;
+    }
+
+    private UUID recoverRunning(UUID group, Collection<String> excluded) throws IOException {
             UUID successor = SupersededGroups.successorId(group, groups.nodeId());
             Optional<Succession> earlier = superseded.successionOf(group);
             if (earlier.isPresent()) {
@@ -90,7 +123,13 @@ public final class QuorumLossRecovery {
             RaftServer.Division division = groups.division(group);
             Replica replica = groups.replica(group);
             requireWorking(group, division, replica);
-            requireNoMajority(group, division.getRaftConf(), excluded);
+            RaftConfiguration members = division.getRaftConf();
+            requireNoMajority(
+                    group,
+                    members.getCurrentPeers(),
+                    members.getPreviousPeers(),
+                    groups.status(group).info(),
+                    excluded);
             long index = Math.max(
                     division.getRaftLog().getNextIndex(),
                     replica.store().position().index() + 1);
@@ -105,7 +144,6 @@ public final class QuorumLossRecovery {
             }
             openSuccessor(succession);
             return successor;
-        }
     }
 
     /**
@@ -130,7 +168,7 @@ public final class QuorumLossRecovery {
     private void openSuccessor(Succession succession) throws IOException {
         superseded.moveFiles(succession, groups.self());
         stopped.movedAway(succession.group());
-        if (!groups.contains(succession.successor())) {
+        if (!groups.contains(succession.successor()) && !stopped.isBeingSalvaged(succession.successor())) {
             stopped.open(succession.successor());
         }
     }
@@ -144,9 +182,14 @@ public final class QuorumLossRecovery {
         }
     }
 
-    private void requireNoMajority(UUID group, RaftConfiguration configuration, Collection<String> excluded) {
+    private void requireNoMajority(
+            UUID group,
+            Collection<RaftPeer> current,
+            Collection<RaftPeer> previous,
+            ReplicaInfo own,
+            Collection<String> excluded) {
         Map<String, Member> members = new TreeMap<>();
-        configuration.getAllPeers().forEach(peer -> members.put(peer.getId().toString(), RatisClient.member(peer)));
+        Iterables.concat(previous, current).forEach(peer -> members.put(peer.getId().toString(), RatisClient.member(peer)));
         if (!members.containsKey(groups.nodeId())) {
             throw unsafe(group, "this node is not one of its members " + members.keySet());
         }
@@ -162,16 +205,16 @@ public final class QuorumLossRecovery {
         });
         Map<String, ReplicaInfo> reachable =
                 peers.describeReplicas(group, others.stream().map(members::get).toList());
-        boolean canElect = isMajority(configuration.getCurrentPeers(), reachable.keySet())
-                && (configuration.getPreviousPeers().isEmpty()
-                        || isMajority(configuration.getPreviousPeers(), reachable.keySet()));
+        // Replicas that have stopped for damage do not vote.
+        reachable.values().removeIf(ReplicaInfo::hasClosedLog);
+        boolean canElect = isMajority(current, reachable.keySet())
+                && (previous.isEmpty() || isMajority(previous, reachable.keySet()));
         if (canElect) {
             throw unsafe(
                     group,
                     "a majority of its members can be reached, this node and " + reachable.keySet()
                             + ", and will elect a leader");
         }
-        ReplicaInfo own = groups.status(group).info();
         reachable.forEach((member, replica) -> {
             if (replica.getRole() == Role.ROLE_LEADER) {
                 throw unsafe(group, member + " is its leader; the group works");

@@ -119,7 +119,7 @@ public final class SupersededGroups {
      */
     void moveFiles(Succession succession, Member self) throws IOException {
         UUID group = succession.group();
-        Path log = log(group);
+        Path log = LogInspection.locate(directory.raft(), group);
         if (!Files.isDirectory(log)) {
             return;
         }
@@ -145,7 +145,7 @@ public final class SupersededGroups {
     /** Moves the extents of a replica that was set aside to a replica that is about to be created. Does nothing if it has none. */
     void handOverExtents(UUID former, UUID group) throws IOException {
         Path target = directory.group(group).resolve(Replica.EXTENTS);
-        // The files of a replica with a damaged log have not moved.
+        // Earlier releases have not moved the files of a replica with a damaged log.
         for (Path data : List.of(directory.superseded(former).resolve("state"), directory.group(former))) {
             if (Files.isDirectory(data.resolve(Replica.EXTENTS)) && !Files.exists(target)) {
                 Files.createDirectories(target.getParent());

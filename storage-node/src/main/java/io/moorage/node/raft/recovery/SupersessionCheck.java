@@ -67,7 +67,7 @@ public final class SupersessionCheck {
         }
     }
 
-    /** Checks the groups that this node takes part in, and its locked replicas. */
+    /** Checks the groups that this node takes part in, and its locked and damaged replicas. */
     public void run(LocalGroups groups, StoppedReplicas stopped, EncryptedReplicas encrypted) throws IOException {
         Map<UUID, Collection<String>> members = new HashMap<>();
         stopped.status().forEach((group, status) -> {
@@ -78,6 +78,12 @@ public final class SupersessionCheck {
                                 .map(Member::getServiceAddress)
                                 .toList());
             }
+            stopped.closedLog(group)
+                    .ifPresent(log -> members.put(
+                            group,
+                            log.getMembersList().stream()
+                                    .map(Member::getServiceAddress)
+                                    .toList()));
         });
         for (UUID group : groups.ids()) {
             try {
