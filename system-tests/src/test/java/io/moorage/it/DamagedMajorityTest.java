@@ -123,7 +123,12 @@ class DamagedMajorityTest {
         }
         startAll();
 
-        assertAllFilesRead(followAdvice());
+        VolumeStore recovered = followAdvice();
+        cluster.stop(2);
+        Files.write(cluster.directory(2).resolve("successions").resolve(group.toString()), new byte[] {-1});
+        cluster.start(2);
+        assertAllFilesRead(recovered);
+        await().atMost(LIMIT).until(() -> isHealthy(recovered.volume().group()));
     }
 
     /** Recovers the group as the status says, and waits until it has three healthy members again. */

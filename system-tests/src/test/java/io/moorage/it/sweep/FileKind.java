@@ -17,7 +17,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 enum FileKind {
     SET_ASIDE(Cost.TRIFLE, "NODE/(lost|removed|superseded)/.*|.*\\.damaged([-./].*)?"),
-    TEMPORARY(Cost.TRIFLE, "store/tmp/.*|.*\\.(new|tmp|dbtmp)|GROUP/(incoming|checkpoints|salvage)/.*"),
+    TEMPORARY(Cost.TRIFLE, "store/tmp/.*|NODE/lib/.*|.*\\.(new|tmp|dbtmp)|GROUP/(incoming|checkpoints|salvage)/.*"),
     BLOB(Cost.CONTENTS, "GROUP/state/\\d+\\.blob"),
     EXTENTS(Cost.CONTENTS, "GROUP/extents/volumes/\\w+/\\w+\\.ext"),
     TABLE(Cost.RECORDS, "GROUP/state/\\d+\\.sst"),
@@ -32,6 +32,7 @@ enum FileKind {
     NODE_IDENTITY(Cost.NOTHING, "NODE/node\\.json"),
     EXTENT_INDEX(Cost.NOTHING, "GROUP/extents/index/(\\d+\\.sst|MANIFEST-\\d+|CURRENT)"),
     CLUSTER_FILE(Cost.NOTHING, "store/cluster\\.json"),
+    SUCCESSION(Cost.NOTHING, "NODE/successions/[\\w-]+"),
     LOG_END(Cost.NOTHING, "RAFT\\.end"),
     LOG_FLOOR(Cost.NOTHING, "NODE/.*/log-floor"),
     KUBERNETES_ACCESS(Cost.NOTHING, "store/kubernetes/(token|tls\\.p12)"),

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.LoggerFactory;
 
 /**
  * The superseded groups that this node was a member of, and their files. Each has a record on disk, which is never deleted: a former
@@ -57,12 +58,22 @@ public final class SupersededGroups {
             for (Path file : files.toList()) {
                 String name = file.getFileName().toString();
                 if (!name.endsWith(".new") && !SystemFiles.isSystemFile(file)) {
-                    String[] fields = Files.readString(file).trim().split(" ");
                     UUID group = UUID.fromString(name);
-                    successions.put(
-                            group, new Succession(group, UUID.fromString(fields[0]), Long.parseLong(fields[1])));
+                    successions.put(group, read(group, file));
                 }
             }
+        }
+    }
+
+    /** The name of a damaged record still bars its group. The successor's own state says which groups it has superseded. */
+    private static Succession read(UUID group, Path file) throws IOException {
+        String[] fields =
+                Files.readString(file, StandardCharsets.ISO_8859_1).trim().split(" ");
+        try {
+            return new Succession(group, UUID.fromString(fields[0]), Long.parseLong(fields[1]));
+        } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+            LoggerFactory.getLogger(SupersededGroups.class).warn("{} is damaged; only its name is used", file);
+            return Succession.elsewhere(group, new UUID(0, 0));
         }
     }
 
