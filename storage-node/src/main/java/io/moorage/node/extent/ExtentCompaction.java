@@ -1,5 +1,6 @@
 package io.moorage.node.extent;
 
+import io.moorage.node.extent.ExtentIndex.Garbage;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -7,21 +8,23 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Collection;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the space of freed extents back to the file system. Each run deletes all files without live extents. Of the others, it
- * punches holes into those with the most garbage, which needs neither copies nor free space.
+ * Gives the space of freed extents back to the file system. Each run deletes all files without live extents. Into the others
+ * it punches a hole for each piece of garbage that the index lists, which needs neither copies nor free space. Where a start has found
+ * garbage, the index does not know the places; they are found from the headers of that file.
  *
  * <p>If the file system cannot punch holes, a run rewrites the file with the most garbage, if more than half of it is garbage: it
  * copies the live extents to the active file, verifying them, and then deletes the file. The file that the index names always has
@@ -32,16 +35,20 @@ import org.slf4j.LoggerFactory;
 final class ExtentCompaction {
     private static final Logger LOG = LoggerFactory.getLogger(ExtentCompaction.class);
 
-    /** Files that get holes in one run. Bounds the memory for the locations of their extents. */
-    private static final int MAX_FILES = 16;
-    /** Finding the live extents of a file takes a scan of its volume: done for a file if more than 1/16 of it is garbage. */
+    /** Holes and headers that one run deals with, unless a single file has more. Bounds the memory for their places. */
+    private static final int MAX_STEPS = 200_000;
+
+    /** A file that takes new extents is sealed early, so that it can get holes, if more than 1/16 of it is garbage. */
     private static final int WORTHWHILE_PART = 16;
 
     /** Less garbage gets its holes after this long: deleted bytes, and the plain text of a volume that is encrypted now, must not stay. */
     static final Duration MAX_GARBAGE_AGE = Duration.ofMinutes(10);
 
-    /** A run that takes longer is followed by a pause, so that scans of volumes with millions of extents take 1/10 of the time. */
-    private static final long LONG_SCAN_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    /** Finding the extents of a file to rewrite takes a scan of its volume. A long one is followed by a pause of nine times its length. */
+    private static final Duration LONG_SCAN = Duration.ofMillis(200);
+
+    /** @param listed the garbage as the index has it @param places the records to punch */
+    private record Holes(List<Garbage> listed, List<Garbage> places) {}
 
     private final ExtentStore store;
     private final ExtentIndex index;
@@ -54,6 +61,7 @@ final class ExtentCompaction {
 
     private boolean canPunchHoles = true;
     private long pausedUntilNanos = System.nanoTime();
+    private int steps;
 
     ExtentCompaction(ExtentStore store, ExtentIndex index, SpaceUsage usage, Disk disk, InstantSource clock) {
         this.store = store;
@@ -70,7 +78,7 @@ final class ExtentCompaction {
                 garbageSince.putIfAbsent(file.id(), clock.instant());
             }
             if (store.isActive(file.volume(), file.file())
-                    && isWorthwhile(file, spaceIsScarce)
+                    && isWorthSealing(file, spaceIsScarce)
                     && (file.live() == 0
                             || hasOldGarbage(file)
                             || file.total() >= store.options().fileBytes() / 8)) {
@@ -84,29 +92,29 @@ final class ExtentCompaction {
                         .map(SpaceUsage.FileUsage::id)
                         .collect(Collectors.toSet()));
         // Counted after the seals: no extent is added to any of these files from now on.
-        List<SpaceUsage.FileUsage> files = usage.files().stream()
-                .filter(file -> isWorthwhile(file, spaceIsScarce) && !store.isActive(file.volume(), file.file()))
+        List<SpaceUsage.FileUsage> files = closedFiles();
+        deleteFiles(files.stream().filter(file -> file.live() == 0).toList());
+        List<SpaceUsage.FileUsage> partly = files.stream()
+                .filter(file -> file.live() > 0 && file.garbage() > (canPunchHoles ? 0 : file.live()))
                 .sorted(Comparator.comparingLong(SpaceUsage.FileUsage::garbage).reversed())
                 .toList();
-        deleteFiles(files.stream().filter(file -> file.live() == 0).toList());
-        long start = System.nanoTime();
-        if (start - pausedUntilNanos < 0) {
-            return;
-        }
-        Map<Long, List<SpaceUsage.FileUsage>> partly = files.stream()
-                .filter(file -> file.live() > 0)
-                .limit(canPunchHoles ? MAX_FILES : 1)
-                .collect(Collectors.groupingBy(SpaceUsage.FileUsage::volume));
-        for (Map.Entry<Long, List<SpaceUsage.FileUsage>> ofVolume : partly.entrySet()) {
-            reclaimParts(ofVolume.getKey(), ofVolume.getValue());
-        }
-        long took = System.nanoTime() - start;
-        if (took > LONG_SCAN_NANOS) {
-            pausedUntilNanos = start + 10 * took;
+        if (canPunchHoles) {
+            punchHoles(partly);
+        } else if (!partly.isEmpty() && System.nanoTime() - pausedUntilNanos >= 0) {
+            rewrite(partly.get(0));
         }
     }
 
-    private boolean isWorthwhile(SpaceUsage.FileUsage file, boolean spaceIsScarce) {
+    /** Returns the files that take no new extents. Their bytes are counted after that is known, so that no reservation is missed. */
+    private List<SpaceUsage.FileUsage> closedFiles() {
+        Set<SpaceUsage.FileId> closed = usage.files().stream()
+                .filter(file -> !store.isActive(file.volume(), file.file()))
+                .map(SpaceUsage.FileUsage::id)
+                .collect(Collectors.toSet());
+        return usage.files().stream().filter(file -> closed.contains(file.id())).toList();
+    }
+
+    private boolean isWorthSealing(SpaceUsage.FileUsage file, boolean spaceIsScarce) {
         if (file.live() == 0 || !canPunchHoles) {
             return file.garbage() > file.live();
         }
@@ -128,72 +136,96 @@ final class ExtentCompaction {
         }
     }
 
-    /** Reclaims the garbage in files of one volume that also have live extents. */
-    private void reclaimParts(long volume, List<SpaceUsage.FileUsage> files) throws IOException {
-        Map<Long, Map<ExtentKey, ExtentLocation>> live = new HashMap<>();
-        files.forEach(file -> live.put(file.file(), new TreeMap<>()));
-        index.forEachIn(volume, (key, location) -> {
-            if (live.containsKey(location.file())) {
-                live.get(location.file()).put(key, location);
+    /** A file that cannot be read or written does not hold up the others. */
+    private void punchHoles(List<SpaceUsage.FileUsage> files) throws IOException {
+        Map<SpaceUsage.FileId, Holes> holes = new LinkedHashMap<>();
+        IOException failure = null;
+        steps = 0;
+        for (int i = 0; i < files.size() && steps < MAX_STEPS; i++) {
+            try {
+                holes.put(files.get(i).id(), findHoles(files.get(i).id()));
+            } catch (IOException e) {
+                failure = e;
+            }
+        }
+        if (!holes.isEmpty()) {
+            // Otherwise a crash could bring back index entries of freed extents whose data is gone.
+            index.flush();
+        }
+        for (Map.Entry<SpaceUsage.FileId, Holes> file : holes.entrySet()) {
+            try {
+                canPunchHoles = canPunchHoles && punch(file.getKey(), file.getValue());
+            } catch (IOException e) {
+                failure = e;
+            }
+        }
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    private Holes findHoles(SpaceUsage.FileId file) throws IOException {
+        List<Garbage> listed = index.garbageOf(file);
+        List<Garbage> places = new ArrayList<>(listed);
+        steps += listed.size();
+        if (places.removeIf(garbage -> garbage.offset() == Garbage.SCATTERED)) {
+            addUnlistedRecords(file, places);
+        }
+        return new Holes(listed, places);
+    }
+
+    /**
+     * Adds the records of a file from before the start that the index does not name. Ends at a damaged header: what looks like a header
+     * after it may be the content of an extent.
+     */
+    private void addUnlistedRecords(SpaceUsage.FileId file, List<Garbage> places) throws IOException {
+        try (FileChannel channel =
+                FileChannel.open(store.pathOf(file.volume(), file.file()), StandardOpenOption.READ)) {
+            long offset = 0;
+            ExtentFormat.Header header;
+            while ((header = ExtentRecovery.readHeader(channel, offset)) != null
+                    && header.key().volume() == file.volume()) {
+                long bytes = ExtentFormat.recordBytes(header.capacity());
+                ExtentLocation known = index.get(header.key());
+                if (known == null || known.file() != file.file() || known.offset() != offset) {
+                    places.add(new Garbage(offset, bytes));
+                }
+                offset += bytes;
+                steps++;
+            }
+        }
+    }
+
+    /** Leaves the headers, because recovery reads a file from header to header. @return false if the file system has no holes */
+    private boolean punch(SpaceUsage.FileId file, Holes holes) throws IOException {
+        Path path = store.pathOf(file.volume(), file.file());
+        for (Garbage place : holes.places()) {
+            if (!disk.punchHole(
+                    path, place.offset() + ExtentFormat.DATA_OFFSET, place.bytes() - ExtentFormat.DATA_OFFSET)) {
+                return false;
+            }
+        }
+        index.removeGarbage(file, holes.listed());
+        return true;
+    }
+
+    private void rewrite(SpaceUsage.FileUsage file) throws IOException {
+        long start = System.nanoTime();
+        Map<ExtentKey, ExtentLocation> live = new TreeMap<>();
+        index.forEachIn(file.volume(), (key, location) -> {
+            if (location.file() == file.file()) {
+                live.put(key, location);
             }
             return true;
         });
-        // Otherwise a crash could bring back index entries of freed extents whose data is gone.
-        index.flush();
-        for (SpaceUsage.FileUsage file : files) {
-            Map<ExtentKey, ExtentLocation> extents = live.get(file.file());
-            long bytes = extents.values().stream()
-                    .mapToLong(ExtentLocation::recordBytes)
-                    .sum();
-            if (bytes != file.live()) {
-                // An extent is being written to the file or freed, or the index is closing: leave it to the next run.
-                continue;
-            }
-            if (canPunchHoles) {
-                canPunchHoles = punchHoles(file, extents.values());
-            } else {
-                rewrite(file, extents);
-            }
+        long took = System.nanoTime() - start;
+        if (took > LONG_SCAN.toNanos()) {
+            pausedUntilNanos = start + 10 * took;
         }
-    }
-
-    /** Punches a hole for each freed extent of a sealed file. @return false if the file system does not support it */
-    private boolean punchHoles(SpaceUsage.FileUsage file, Collection<ExtentLocation> live) throws IOException {
-        Path path = store.pathOf(file.volume(), file.file());
-        List<ExtentLocation> inOrder = live.stream()
-                .sorted(Comparator.comparingLong(ExtentLocation::offset))
-                .toList();
-        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-            long end = 0;
-            for (ExtentLocation extent : inOrder) {
-                if (!punchHoles(path, channel, end, extent.offset())) {
-                    return false;
-                }
-                end = extent.offset() + extent.recordBytes();
-            }
-            if (!punchHoles(path, channel, end, channel.size())) {
-                return false;
-            }
+        if (live.values().stream().mapToLong(ExtentLocation::recordBytes).sum() != file.live()) {
+            // An extent is being written to the file or freed, or the index is closing: leave it to the next run.
+            return;
         }
-        usage.removeGarbage(file.volume(), file.file(), file.garbage());
-        return true;
-    }
-
-    /** Frees the extents in a range, except for their headers: recovery reads a file from header to header. */
-    private boolean punchHoles(Path path, FileChannel channel, long from, long to) throws IOException {
-        for (long offset = from; offset < to; ) {
-            ExtentFormat.Header header = ExtentRecovery.readHeader(channel, offset);
-            long end = header == null ? to : Math.min(to, offset + ExtentFormat.recordBytes(header.capacity()));
-            long data = offset + ExtentFormat.DATA_OFFSET;
-            if (data < end && !disk.punchHole(path, data, end - data)) {
-                return false;
-            }
-            offset = end;
-        }
-        return true;
-    }
-
-    private void rewrite(SpaceUsage.FileUsage file, Map<ExtentKey, ExtentLocation> live) throws IOException {
         for (Map.Entry<ExtentKey, ExtentLocation> extent : live.entrySet()) {
             try {
                 move(extent.getKey(), extent.getValue());

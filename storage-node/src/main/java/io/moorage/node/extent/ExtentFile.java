@@ -31,6 +31,7 @@ final class ExtentFile {
 
     private final Executor syncer;
     private final Disk disk;
+    private final ExtentIndex index;
 
     /** Where the next extent begins. */
     private long end;
@@ -49,13 +50,14 @@ final class ExtentFile {
     /** Only used by the running sync: the failure of an earlier one. */
     private Throwable syncFailure;
 
-    ExtentFile(long volume, long number, Path path, boolean directWrites, Executor syncer, Disk disk)
+    ExtentFile(long volume, long number, Path path, boolean directWrites, Executor syncer, Disk disk, ExtentIndex index)
             throws IOException {
         this.volume = volume;
         this.number = number;
         this.path = path;
         this.syncer = syncer;
         this.disk = disk;
+        this.index = index;
         this.channel = FileChannel.open(
                 path, StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE);
         try {
@@ -72,6 +74,10 @@ final class ExtentFile {
 
     long number() {
         return number;
+    }
+
+    SpaceUsage.FileId id() {
+        return new SpaceUsage.FileId(volume, number);
     }
 
     synchronized long end() {
@@ -126,6 +132,8 @@ final class ExtentFile {
                     pages) {
                 channel.truncate(end);
             }
+            // Each writer has told the index its result, so no crash keeps the seal and loses an extent.
+            index.seal(id(), end);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.moorage.node.extent;
 
 import com.sun.nio.file.ExtendedOpenOption;
+import io.moorage.node.extent.ExtentIndex.Seal;
 import io.moorage.node.extent.SpaceUsage.FileId;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.SystemFiles;
@@ -12,8 +13,8 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -26,6 +27,9 @@ import org.slf4j.LoggerFactory;
  * Repairs the index when a store is opened. Files that are not sealed are read from header to header: finished extents that the
  * index lost in a crash are added again, and damaged ones are removed, so that they are fetched from another replica. Then all
  * files are sealed; new extents go to new files, so that a torn end of a file is never overwritten.
+ *
+ * <p><b>Counts.</b> The index stores the live bytes of each file. If the extents that a file has do not add up to them, or the file is
+ * missing, only a scan of the index finds the lost extents. An index that an earlier release has written to is counted anew, by one scan.
  *
  * <p><b>Parts of different ages.</b> A seal has the length of its file, so a file that was shortened, or replaced by another copy, is read
  * again. The number of a file is never used twice: a seal or an extent of the former file would pass for one of the new file.
@@ -48,11 +52,13 @@ final class ExtentRecovery {
     private final ExtentIndex index;
     private final SpaceUsage usage;
     private final Map<FileId, Long> sizes = new HashMap<>();
-    /** For the files that were read: where their chain of headers ends. */
+    /** For the files that lack extents: where their chain of headers ends. */
     private final Map<FileId, Long> chainEnds = new HashMap<>();
 
+    private final Set<FileId> suspects = new HashSet<>();
     private final Set<Path> incomplete = new TreeSet<>();
     private long highestFile;
+    private long examined;
 
     ExtentRecovery(Path directory, ExtentIndex index, SpaceUsage usage) {
         this.directory = directory;
@@ -62,38 +68,37 @@ final class ExtentRecovery {
 
     /** Returns the files that lack extents which the index had, or that are missing. */
     List<Path> run() throws IOException {
-        Map<FileId, Long> seals = index.sealedFiles();
-        List<Path> suspects = new ArrayList<>();
-        for (Path volumeDirectory : SystemFiles.listOthers(directory.resolve("volumes"))) {
-            if (!VOLUME_NAME.matcher(volumeDirectory.getFileName().toString()).matches()) {
-                continue;
-            }
-            long volume = Long.parseUnsignedLong(volumeDirectory.getFileName().toString(), 16);
-            for (Path file : SystemFiles.listOthers(volumeDirectory)) {
-                String name = file.getFileName().toString();
-                if (!FILE_NAME.matcher(name).matches()) {
-                    continue;
-                }
-                long number = Long.parseLong(name.substring(0, name.length() - 4));
-                FileId id = new FileId(volume, number);
-                highestFile = Math.max(highestFile, number);
-                long size = Files.size(file);
-                sizes.put(id, size);
-                usage.addFile(volume, number, size);
-                boolean suspect = Files.exists(suspectMark(file));
-                if (suspect) {
-                    suspects.add(file);
-                }
-                Long sealedSize = seals.get(id);
-                if (suspect || sealedSize == null || sealedSize != size && sealedSize != ExtentIndex.UNKNOWN_LENGTH) {
-                    chainEnds.put(id, readFile(file, volume, number, suspect));
-                }
+        listFiles();
+        Map<FileId, Seal> seals = index.seals();
+        if (!index.hasCountsMark() || !seals.values().stream().allMatch(Seal::isCounted)) {
+            recount(seals);
+            seals = index.seals();
+        }
+        Set<FileId> gone = new HashSet<>(seals.keySet());
+        usage.files().forEach(file -> gone.add(file.id()));
+        gone.forEach(id -> highestFile = Math.max(highestFile, id.file()));
+        gone.removeAll(sizes.keySet());
+        if (highestFile > index.highestFile()) {
+            index.putHighestFile(highestFile);
+        }
+        for (FileId id : sizes.keySet()) {
+            Seal seal = seals.get(id);
+            if (suspects.contains(id) || seal == null || seal.length() != sizes.get(id)) {
+                readFile(id);
             }
         }
-        countLiveBytes();
-        updateSeals(seals);
-        for (Path file : suspects) {
-            Files.deleteIfExists(suspectMark(file));
+        gone.stream().filter(id -> usage.stored(id).live() != 0).forEach(id -> chainEnds.put(id, 0L));
+        if (!chainEnds.isEmpty()) {
+            removeLostExtents();
+        }
+        for (FileId id : gone) {
+            index.deleteFile(id);
+        }
+        if (!suspects.isEmpty() || !incomplete.isEmpty()) {
+            index.flush();
+        }
+        for (FileId id : suspects) {
+            Files.deleteIfExists(suspectMark(pathOf(id)));
         }
         if (!incomplete.isEmpty()) {
             LOG.warn(
@@ -103,39 +108,94 @@ final class ExtentRecovery {
         return List.copyOf(incomplete);
     }
 
-    private void updateSeals(Map<FileId, Long> seals) throws IOException {
-        boolean hasChanged = !chainEnds.isEmpty() || !incomplete.isEmpty();
-        for (FileId id : seals.keySet()) {
-            if (!sizes.containsKey(id)) {
-                highestFile = Math.max(highestFile, id.file());
-                index.deleteSealed(id.volume(), id.file());
-                hasChanged = true;
+    /** Returns how many extents {@link #run} has looked at, in files and in scans of the index. */
+    long examined() {
+        return examined;
+    }
+
+    private void listFiles() throws IOException {
+        for (Path volumeDirectory : SystemFiles.listOthers(directory.resolve("volumes"))) {
+            if (!VOLUME_NAME.matcher(volumeDirectory.getFileName().toString()).matches()) {
+                continue;
             }
-        }
-        if (highestFile > index.highestFile()) {
-            index.putHighestFile(highestFile);
-        }
-        if (hasChanged) {
-            // The extents must be durable before the seals, which say that the index knows all extents of a file.
-            index.flush();
-        }
-        for (Map.Entry<FileId, Long> file : sizes.entrySet()) {
-            if (!file.getValue().equals(seals.get(file.getKey()))) {
-                index.putSealed(file.getKey().volume(), file.getKey().file(), file.getValue());
+            long volume = Long.parseUnsignedLong(volumeDirectory.getFileName().toString(), 16);
+            Set<Path> files = new HashSet<>(SystemFiles.listOthers(volumeDirectory));
+            for (Path file : files) {
+                String name = file.getFileName().toString();
+                if (!FILE_NAME.matcher(name).matches()) {
+                    continue;
+                }
+                FileId id = new FileId(volume, Long.parseLong(name.substring(0, name.length() - 4)));
+                if (file.equals(pathOf(id))) {
+                    highestFile = Math.max(highestFile, id.file());
+                    sizes.put(id, Files.size(file));
+                    if (files.contains(suspectMark(file))) {
+                        suspects.add(id);
+                    }
+                }
             }
         }
     }
 
-    /** Counts the extents in the index, and removes those that their files lack. */
-    private void countLiveBytes() throws IOException {
+    /** Counts the live bytes of all files from the extents in the index. A seal stays if its file can hold them. */
+    private void recount(Map<FileId, Seal> seals) throws IOException {
+        index.clearCounts();
+        Map<FileId, Long> live = new HashMap<>();
+        Set<FileId> tooShort = new HashSet<>();
+        seals.keySet().forEach(id -> live.put(id, 0L));
+        forEachExtent((key, location) -> {
+            FileId id = new FileId(key.volume(), location.file());
+            live.merge(id, location.recordBytes(), Long::sum);
+            if (location.offset() + location.recordBytes() > sizes.getOrDefault(id, 0L)) {
+                tooShort.add(id);
+            }
+        });
+        for (FileId id : live.keySet()) {
+            Seal seal = seals.get(id);
+            Long size = sizes.get(id);
+            if (seal != null
+                    && size != null
+                    && !tooShort.contains(id)
+                    && (seal.length() == size || seal.length() == ExtentIndex.UNKNOWN_LENGTH)) {
+                index.sealCounted(id, size, live.get(id));
+            } else {
+                index.unseal(id, live.get(id));
+            }
+        }
+        index.putCountsMark();
+    }
+
+    /** Removes the extents from the index that the files in {@link #chainEnds} lack, and seals those files. */
+    private void removeLostExtents() throws IOException {
+        Map<FileId, Long> live = new HashMap<>();
+        forEachExtent((key, location) -> {
+            FileId id = new FileId(key.volume(), location.file());
+            if (!chainEnds.containsKey(id)) {
+                return;
+            }
+            if (isInFile(key, location)) {
+                live.merge(id, location.recordBytes(), Long::sum);
+            } else {
+                remove(key, location);
+            }
+        });
+        for (FileId id : chainEnds.keySet()) {
+            if (sizes.containsKey(id)) {
+                index.sealCounted(id, sizes.get(id), live.getOrDefault(id, 0L));
+            }
+        }
+    }
+
+    private interface Visitor {
+        void visit(ExtentKey key, ExtentLocation location) throws IOException;
+    }
+
+    private void forEachExtent(Visitor visitor) throws IOException {
         try {
             index.forEach((key, location) -> {
                 try {
-                    if (isInFile(key, location)) {
-                        usage.addLive(key.volume(), location.file(), location.recordBytes());
-                    } else {
-                        remove(key, location);
-                    }
+                    examined++;
+                    visitor.visit(key, location);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
@@ -156,9 +216,12 @@ final class ExtentRecovery {
     }
 
     private void remove(ExtentKey key, ExtentLocation location) throws IOException {
-        index.delete(key);
+        index.removeLost(key, location);
         incomplete.add(pathOf(key, location));
-        highestFile = Math.max(highestFile, location.file());
+    }
+
+    private Path pathOf(FileId id) {
+        return ExtentStore.pathOf(directory, id.volume(), id.file());
     }
 
     private Path pathOf(ExtentKey key, ExtentLocation location) {
@@ -175,9 +238,15 @@ final class ExtentRecovery {
         }
     }
 
-    /** Returns the offset at which the chain of headers first ends. */
-    private long readFile(Path file, long volume, long number, boolean suspect) throws IOException {
+    /** Repairs the index from one file, and seals the file unless the index has further extents in it. */
+    private void readFile(FileId id) throws IOException {
+        Path file = pathOf(id);
+        long volume = id.volume();
+        long number = id.file();
+        boolean suspect = suspects.contains(id);
+        index.unseal(id, usage.stored(id).live());
         int added = 0;
+        long live = 0;
         long offset = 0;
         long chainEnd = Long.MAX_VALUE;
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
@@ -190,16 +259,20 @@ final class ExtentRecovery {
                     offset += ExtentFormat.DATA_OFFSET;
                     continue;
                 }
+                examined++;
                 ByteBuffer trailer = read(
                         channel,
                         offset + ExtentFormat.trailerOffset(header.capacity()),
                         ExtentFormat.trailerBytes(header.capacity()));
                 ExtentFormat.Footer footer = ExtentFormat.parseTrailer(trailer, header.capacity());
                 ExtentLocation known = index.get(header.key());
-                boolean good = footer != null && header.key().volume() == volume;
+                long bytes = ExtentFormat.recordBytes(header.capacity());
+                boolean good = footer != null && header.key().volume() == volume && offset + bytes <= size;
                 boolean isKnownHere = known != null && known.file() == number && known.offset() == offset;
                 if (!good && isKnownHere) {
                     remove(header.key(), known);
+                } else if (isKnownHere) {
+                    live += bytes;
                 }
                 // The index may be older than a repair or a compaction, which has written a second copy.
                 if (good
@@ -216,14 +289,19 @@ final class ExtentRecovery {
                                     footer.crc32c(),
                                     header.createdMs()));
                     added++;
+                    live += bytes;
                 }
-                offset += ExtentFormat.recordBytes(header.capacity());
+                offset += bytes;
             }
         }
         if (added > 0) {
             LOG.info("{} extents of {} added to the index again", added, file);
         }
-        return Math.min(chainEnd, offset);
+        if (live == usage.stored(id).live()) {
+            index.sealCounted(id, sizes.get(id), live);
+        } else {
+            chainEnds.put(id, Math.min(chainEnd, offset));
+        }
     }
 
     /** Marks a file whose sync failed. */

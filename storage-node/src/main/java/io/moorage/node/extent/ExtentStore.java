@@ -87,6 +87,7 @@ public final class ExtentStore implements AutoCloseable {
     private final AtomicLong corruptions = new AtomicLong();
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     private volatile Recovered recovered;
+    private volatile long examinedAtStart;
 
     private ExtentStore(
             Path directory, Options options, InstantSource clock, Executor syncer, Disk disk, RocksResources resources)
@@ -97,13 +98,14 @@ public final class ExtentStore implements AutoCloseable {
         this.syncer = syncer;
         this.disk = disk;
         this.openFiles = new OpenFiles(options.openFiles());
-        this.index = new ExtentIndex(
+        IndexDatabase database = new IndexDatabase(
                 directory.resolve("index"),
                 resources,
                 e -> failure.compareAndSet(
                         null,
                         new IOException("the extent index is damaged; restart the node to rebuild it (" + e.getMessage()
                                 + ")")));
+        this.index = new ExtentIndex(database, usage);
         Files.createDirectories(directory.resolve("volumes"));
         this.directWrites = options.directWrites() && DirectIo.isSupported(directory);
         this.compaction = new ExtentCompaction(this, index, usage, disk, clock);
@@ -131,8 +133,11 @@ public final class ExtentStore implements AutoCloseable {
 
     private static ExtentStore recover(ExtentStore store) throws IOException {
         try {
+            store.index.load();
             boolean isFormer = !store.index.isNew() && store.index.highestFile() == 0;
-            List<Path> incomplete = new ExtentRecovery(store.directory, store.index, store.usage).run();
+            ExtentRecovery recovery = new ExtentRecovery(store.directory, store.index, store.usage);
+            List<Path> incomplete = recovery.run();
+            store.examinedAtStart = recovery.examined();
             store.recovered = new Recovered(store.index.isNew(), isFormer, incomplete);
             store.nextFile.set(store.index.highestFile() + 1);
             return store;
@@ -190,7 +195,7 @@ public final class ExtentStore implements AutoCloseable {
         synchronized (active) {
             ExtentFile file = activeFile(key.volume());
             long offset = file.reserve(key, capacity, createdMs);
-            usage.addReserved(key.volume(), file.number(), ExtentFormat.recordBytes(capacity));
+            usage.reserve(file.id(), ExtentFormat.recordBytes(capacity));
             return new ExtentWriter(this, file, key, offset, capacity, createdMs);
         }
     }
@@ -206,7 +211,7 @@ public final class ExtentStore implements AutoCloseable {
             index.putHighestFile(number);
             Path path = pathOf(volume, number);
             Files.createDirectories(path.getParent());
-            file = new ExtentFile(volume, number, path, directWrites, syncer, disk);
+            file = new ExtentFile(volume, number, path, directWrites, syncer, disk, index);
             active.put(volume, file);
         }
         return file;
@@ -214,6 +219,15 @@ public final class ExtentStore implements AutoCloseable {
 
     public Recovered recovered() {
         return recovered;
+    }
+
+    /** Returns how many extents the opening of the store has looked at. */
+    long examinedAtStart() {
+        return examinedAtStart;
+    }
+
+    public IndexNotes notes() {
+        return index;
     }
 
     public boolean contains(ExtentKey key) throws IOException {
@@ -298,11 +312,7 @@ public final class ExtentStore implements AutoCloseable {
 
     /** Frees an extent that has no reference. Running reads of it may fail. */
     public void free(ExtentKey key) throws IOException {
-        ExtentLocation location = index.get(key);
-        if (location != null) {
-            index.delete(key);
-            usage.addGarbage(key.volume(), location.file(), location.recordBytes());
-        }
+        index.free(key);
     }
 
     /** Deletes all extents of a volume, in constant time but for the number of files. */
@@ -310,7 +320,6 @@ public final class ExtentStore implements AutoCloseable {
         droppedVolumes.add(volume);
         seal(volume);
         index.deleteVolume(volume);
-        usage.removeVolume(volume);
         Path path = directoryOf(directory, volume);
         if (Files.exists(path)) {
             // Otherwise the next start after a crash would take the files for lost.
@@ -335,12 +344,13 @@ public final class ExtentStore implements AutoCloseable {
     }
 
     /**
-     * Gives space of freed extents back to the file system. For one thread at a time.
+     * Gives space of freed extents back to the file system. Also makes new seals durable. For one thread at a time.
      *
-     * @param spaceIsScarce give back all of it, rather than leave up to 1/16 of each file
+     * @param spaceIsScarce give back all of it, rather than leave some in the files that take new extents
      */
     public void reclaim(boolean spaceIsScarce) throws IOException {
         compaction.run(spaceIsScarce);
+        index.flushIfDue();
     }
 
     /**
@@ -390,8 +400,10 @@ public final class ExtentStore implements AutoCloseable {
 
     /** Whether the file takes new extents. */
     boolean isActive(long volume, long file) {
-        ExtentFile current = active.get(volume);
-        return current != null && current.number() == file;
+        synchronized (active) {
+            ExtentFile current = active.get(volume);
+            return current != null && current.number() == file;
+        }
     }
 
     /** Seals the active file of a volume, if it has one. The next extent goes to a new file. */
@@ -408,28 +420,28 @@ public final class ExtentStore implements AutoCloseable {
         Path path = pathOf(volume, file);
         openFiles.forget(path);
         Files.deleteIfExists(path);
-        index.deleteSealed(volume, file);
-        usage.removeFile(volume, file);
+        index.deleteFile(new SpaceUsage.FileId(volume, file));
     }
 
     /** Called by a writer whose extent is durable: makes it readable. */
     void finished(ExtentKey key, ExtentLocation location) throws IOException {
-        if (droppedVolumes.contains(key.volume())) {
+        if (droppedVolumes.contains(key.volume()) || !index.put(key, location)) {
             throw missing(key);
-        }
-        ExtentLocation before = index.get(key);
-        index.put(key, location);
-        if (before != null) {
-            usage.addGarbage(key.volume(), before.file(), before.recordBytes());
         }
     }
 
-    /** Called by a writer at its end. @param garbageBytes what it leaves in the file if it did not finish, else 0 */
-    void release(ExtentFile file, ExtentKey key, long garbageBytes) {
+    /** Called by a writer at its end. */
+    void release(ExtentFile file, ExtentKey key, long offset, int capacity, boolean isFinished) {
         beingWritten.remove(key);
-        if (garbageBytes > 0) {
-            usage.addGarbage(file.volume(), file.number(), garbageBytes);
+        long bytes = ExtentFormat.recordBytes(capacity);
+        try {
+            if (!isFinished) {
+                index.addGarbage(file.id(), new ExtentIndex.Garbage(offset, bytes));
+            }
+        } catch (IOException e) {
+            LOG.debug("the space of the unfinished extent {} stays until its file is read or deleted", key, e);
         }
+        usage.endReservation(file.id(), bytes);
         try {
             file.release();
         } catch (IOException e) {

@@ -97,17 +97,19 @@ public final class ExtentWriter {
         }
         ended = true;
         return file.sync().handle((done, failure) -> {
+            boolean isFinished = false;
             try {
                 if (failure != null) {
                     throw new CompletionException(store.syncFailed(failure));
                 }
                 store.finished(
                         key, new ExtentLocation(file.number(), offset, capacity, length, expectedCrc, createdMs));
+                isFinished = true;
                 return null;
             } catch (IOException e) {
                 throw new CompletionException(store.syncFailed(e));
             } finally {
-                store.release(file, key, failure != null ? ExtentFormat.recordBytes(capacity) : 0);
+                store.release(file, key, offset, capacity, isFinished);
             }
         });
     }
@@ -116,7 +118,7 @@ public final class ExtentWriter {
     public void abort() {
         if (!ended) {
             ended = true;
-            store.release(file, key, ExtentFormat.recordBytes(capacity));
+            store.release(file, key, offset, capacity, false);
         }
     }
 

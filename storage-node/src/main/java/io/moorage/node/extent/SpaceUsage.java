@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Counts how much of each extent file is live. Thread-safe. */
+/** Counts how much of each extent file is live: what {@link ExtentIndex} stores, and the extents that are being written. Thread-safe. */
 final class SpaceUsage {
     /**
      * @param total bytes of all extents in the file, with headers and trailers. Punched holes do not count
@@ -23,55 +23,65 @@ final class SpaceUsage {
 
     record FileId(long volume, long file) {}
 
+    /** The bytes of a file that the index stores: those of its finished extents, and those that wait for a hole. */
+    record Counts(long live, long garbage) {
+        static final Counts NONE = new Counts(0, 0);
+
+        Counts plus(long moreLive, long moreGarbage) {
+            return new Counts(live + moreLive, garbage + moreGarbage);
+        }
+    }
+
     private static final class Bytes {
-        long total;
-        long live;
+        Counts stored = Counts.NONE;
+        long reserved;
     }
 
     private final Map<FileId, Bytes> files = new HashMap<>();
 
-    /** Counts space that is reserved for a new extent. */
-    synchronized void addReserved(long volume, long file, long bytes) {
-        Bytes counts = files.computeIfAbsent(new FileId(volume, file), id -> new Bytes());
-        counts.total += bytes;
-        counts.live += bytes;
+    /** Counts space that is reserved for a new extent, until its writer ends. */
+    synchronized void reserve(FileId file, long bytes) {
+        files.computeIfAbsent(file, id -> new Bytes()).reserved += bytes;
     }
 
-    /** Counts a file that exists when the store is opened; {@link #addLive} follows for its extents. */
-    synchronized void addFile(long volume, long file, long bytes) {
-        files.computeIfAbsent(new FileId(volume, file), id -> new Bytes()).total = bytes;
-    }
-
-    synchronized void addLive(long volume, long file, long bytes) {
-        files.computeIfAbsent(new FileId(volume, file), id -> new Bytes()).live += bytes;
-    }
-
-    synchronized void addGarbage(long volume, long file, long bytes) {
-        Bytes counts = files.get(new FileId(volume, file));
+    synchronized void endReservation(FileId file, long bytes) {
+        Bytes counts = files.get(file);
         if (counts != null) {
-            counts.live -= bytes;
+            counts.reserved -= bytes;
         }
     }
 
-    /** Counts garbage that was given back to the file system. */
-    synchronized void removeGarbage(long volume, long file, long bytes) {
-        Bytes counts = files.get(new FileId(volume, file));
-        if (counts != null) {
-            counts.total -= bytes;
-        }
+    synchronized boolean contains(FileId file) {
+        return files.containsKey(file);
     }
 
-    synchronized void removeFile(long volume, long file) {
-        files.remove(new FileId(volume, file));
+    synchronized Counts stored(FileId file) {
+        Bytes counts = files.get(file);
+        return counts == null ? Counts.NONE : counts.stored;
+    }
+
+    synchronized void setStored(FileId file, Counts counts) {
+        files.computeIfAbsent(file, id -> new Bytes()).stored = counts;
+    }
+
+    synchronized void removeFile(FileId file) {
+        files.remove(file);
     }
 
     synchronized void removeVolume(long volume) {
         files.keySet().removeIf(id -> id.volume == volume);
     }
 
+    synchronized void clear() {
+        files.clear();
+    }
+
     synchronized List<FileUsage> files() {
         List<FileUsage> usages = new ArrayList<>(files.size());
-        files.forEach((id, bytes) -> usages.add(new FileUsage(id.volume, id.file, bytes.total, bytes.live)));
+        files.forEach((id, bytes) -> {
+            long live = bytes.stored.live() + bytes.reserved;
+            usages.add(new FileUsage(id.volume, id.file, live + bytes.stored.garbage(), live));
+        });
         return usages;
     }
 }
