@@ -1,9 +1,13 @@
 package io.moorage.node.replica;
 
-import io.moorage.node.disk.DurableFiles;
+import com.google.common.math.LongMath;
+import com.google.common.primitives.Bytes;
+import com.google.common.primitives.Longs;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentStore;
+import io.moorage.node.extent.IndexNotes;
+import io.moorage.node.extent.IndexNotes.Note;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -14,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,120 +33,225 @@ import org.slf4j.LoggerFactory;
  *       (24 h) from their creation
  * </ul>
  *
- * Released extents are saved when the replica closes ({@link #save}): otherwise they would count as uploads. What is lost in a
- * crash, or exceeds the bound, is found by the next audit. Times are measured by a monotonic clock. Thread-safe.
+ * Both wait in the notes of the extent index, so their number has no bound, and a restart does not begin their grace anew. A mark is only
+ * a proposal: the caller checks the state before it frees an extent. Each mark has the version of the state that caused it, so a replay of
+ * the log changes no later mark, and an older state frees nothing because of one.
+ *
+ * <p>The notes are: 'M', extent → kind, time, version, bytes; the queue of each kind, with kind, time, extent → nothing; and 'T' → released
+ * bytes, time of the last change. Time begins at the wall clock, and then follows a monotonic clock. Thread-safe.
  */
 final class ExtentReaper {
     private static final Logger LOG = LoggerFactory.getLogger(ExtentReaper.class);
-    private static final int MAX_EXTENTS = 200_000;
     private static final int KEY_BYTES = 3 * Long.BYTES;
+    private static final int PAGE = 1000;
+    private static final byte MARK = 'M';
+    private static final byte[] TOTALS = {'T'};
+
+    /** The time of such a mark is that of the release. */
+    private static final byte RELEASED = 'R';
+
+    /** The time of such a mark is when the extent may be freed. */
+    private static final byte UNREFERENCED = 'O';
+
     /** Readers of large entries pin their version, so this only ends very slow readers of small ones. */
     private static final Duration SCARCE_GRACE = Duration.ofMinutes(1);
 
-    /** @param releasedBytes of a released extent; 0 for others */
-    private record Due(long nanos, boolean released, long releasedBytes) {}
+    /** @param bytes of a released extent; 0 for others */
+    private record Mark(byte kind, long timeMs, long version, long bytes) {}
 
     /** Looks up how long an extent is. */
     interface Lengths {
         long of(ExtentKey key) throws IOException;
     }
 
+    /** Frees an extent unless it has a reference. */
+    interface Freeing {
+        void freeIfUnreferenced(ExtentKey key) throws IOException;
+    }
+
+    private final IndexNotes notes;
     private final ExtentStore.Options options;
     private final InstantSource clock;
     private final LongSupplier nanoTime;
-    /** How much earlier released extents are due when space is scarce. */
-    private final long scarceReductionNanos;
+    private final long startNanos;
+    private final long startMs;
 
-    private final Map<ExtentKey, Due> due = new HashMap<>();
-    private long releasedBytes;
+    /** By kind: no mark has an earlier time. A search that began before it would step over all deleted marks. */
+    private final Map<Byte, Long> earliestMs = new HashMap<>(Map.of(RELEASED, 0L, UNREFERENCED, 0L));
+
+    private volatile long releasedBytes;
 
     /** @param nanoTime a monotonic clock */
-    ExtentReaper(ExtentStore.Options options, InstantSource clock, LongSupplier nanoTime) {
+    ExtentReaper(IndexNotes notes, ExtentStore.Options options, InstantSource clock, LongSupplier nanoTime) {
+        this.notes = notes;
         this.options = options;
         this.clock = clock;
         this.nanoTime = nanoTime;
-        this.scarceReductionNanos =
-                Math.max(0, options.readerGrace().minus(SCARCE_GRACE).toNanos());
+        ByteBuffer totals = readTotals(notes);
+        this.releasedBytes = totals.getLong();
+        this.startNanos = nanoTime.getAsLong();
+        // A clock that was set back must not prolong the grace.
+        this.startMs = Math.max(clock.millis(), totals.getLong());
     }
 
-    synchronized void released(ExtentKey key, long bytes) {
-        put(key, options.readerGrace(), true, bytes);
+    private static ByteBuffer readTotals(IndexNotes notes) {
+        try {
+            byte[] totals = notes.get(TOTALS);
+            if (totals != null) {
+                return ByteBuffer.wrap(totals);
+            }
+        } catch (IOException e) {
+            LOG.warn("cannot read how many bytes are released: {}", e.toString());
+        }
+        return ByteBuffer.allocate(2 * Long.BYTES);
     }
 
-    /** Bytes of the released extents that are not due yet. */
-    synchronized long releasedBytes() {
+    private long nowMs() {
+        return startMs + TimeUnit.NANOSECONDS.toMillis(nanoTime.getAsLong() - startNanos);
+    }
+
+    /** @param version of the state that has released the extent */
+    synchronized void released(ExtentKey key, long bytes, long version) throws IOException {
+        Mark former = markOf(key);
+        if (former == null || former.kind() != RELEASED || former.version() < version) {
+            replace(key, former, new Mark(RELEASED, nowMs(), version, bytes));
+            notes.flushSoon();
+        }
+    }
+
+    /** Bytes of the released extents that are not freed yet. */
+    long releasedBytes() {
         return releasedBytes;
     }
 
-    /** An audit found no reference. */
-    synchronized void unreferenced(ExtentKey key, ExtentLocation location) {
-        if (!due.containsKey(key)) {
+    /** An audit found no reference in the state of this version. */
+    synchronized void unreferenced(ExtentKey key, ExtentLocation location, long version) throws IOException {
+        if (markOf(key) == null) {
             // The age is by the wall clock, which may be wrong: it may shorten the grace, but not prolong it.
             Duration left = options.orphanGrace().minusMillis(Math.max(0, clock.millis() - location.createdMs()));
-            Duration wait = left.compareTo(options.readerGrace()) > 0 ? left : options.readerGrace();
-            put(key, wait, false, 0);
+            long waitMs = Math.max(left.toMillis(), options.readerGrace().toMillis());
+            replace(key, null, new Mark(UNREFERENCED, LongMath.saturatedAdd(nowMs(), waitMs), version, 0));
         }
     }
 
-    /** A reference was added, perhaps again. */
-    synchronized void referenced(ExtentKey key) {
-        removed(due.remove(key));
-    }
-
-    private void removed(Due entry) {
-        if (entry != null) {
-            releasedBytes -= entry.releasedBytes();
+    /** The state of this version has added a reference, perhaps again. */
+    synchronized void referenced(ExtentKey key, long version) throws IOException {
+        Mark former = markOf(key);
+        if (former != null && former.version() <= version) {
+            replace(key, former, null);
         }
     }
 
-    /** Removes and returns the extents that are due. The caller frees those that still have no reference. */
-    synchronized List<ExtentKey> takeDue(boolean spaceIsScarce) {
-        List<ExtentKey> taken = new ArrayList<>();
-        long now = nanoTime.getAsLong();
-        due.entrySet().removeIf(entry -> {
-            long reduction = spaceIsScarce && entry.getValue().released() ? scarceReductionNanos : 0;
-            boolean isDue = entry.getValue().nanos() - reduction - now <= 0;
-            if (isDue) {
-                taken.add(entry.getKey());
-                removed(entry.getValue());
+    /**
+     * Offers the extents that are due, and forgets them. After a start, the state first gets a grace to catch up. For one thread at a time.
+     *
+     * @param version of the present state
+     * @param limit most extents of each kind
+     */
+    void reap(boolean spaceIsScarce, long version, int limit, Freeing freeing) throws IOException {
+        long nowMs = nowMs();
+        long graceMs = options.readerGrace().toMillis();
+        long shortGraceMs = Math.min(graceMs, SCARCE_GRACE.toMillis());
+        if (nowMs - startMs >= shortGraceMs) {
+            reap(RELEASED, nowMs - (spaceIsScarce ? shortGraceMs : graceMs), version, limit, freeing);
+        }
+        if (nowMs - startMs >= graceMs) {
+            reap(UNREFERENCED, nowMs, version, limit, freeing);
+        }
+    }
+
+    private void reap(byte kind, long untilMs, long version, int limit, Freeing freeing) throws IOException {
+        for (int left = limit; left > 0; left -= PAGE) {
+            List<byte[]> due = due(kind, untilMs, Math.min(left, PAGE));
+            for (byte[] queued : due) {
+                ByteBuffer buffer = ByteBuffer.wrap(queued, 1, Long.BYTES + KEY_BYTES);
+                long timeMs = buffer.getLong();
+                ExtentKey key = new ExtentKey(buffer.getLong(), buffer.getLong(), buffer.getLong());
+                Mark mark = markOf(key);
+                if (mark != null && mark.kind() == kind && mark.timeMs() == timeMs) {
+                    if (mark.version() <= version) {
+                        freeing.freeIfUnreferenced(key);
+                    }
+                    forget(key, mark);
+                }
             }
-            return isDue;
-        });
-        return taken;
-    }
-
-    private void put(ExtentKey key, Duration wait, boolean released, long bytes) {
-        if (due.size() < MAX_EXTENTS) {
-            removed(due.put(key, new Due(nanoTime.getAsLong() + wait.toNanos(), released, bytes)));
-            releasedBytes += bytes;
+            if (due.size() < PAGE) {
+                return;
+            }
         }
     }
 
-    /** Writes the released extents that are not due yet to a file; no file if there are none. */
-    void save(Path file) throws IOException {
-        List<ExtentKey> keys;
-        synchronized (this) {
-            keys = due.entrySet().stream()
-                    .filter(entry -> entry.getValue().released())
-                    .map(Map.Entry::getKey)
-                    .toList();
+    private synchronized List<byte[]> due(byte kind, long untilMs, int limit) throws IOException {
+        long fromMs = earliestMs.get(kind);
+        if (fromMs > untilMs) {
+            return List.of();
         }
-        if (keys.isEmpty()) {
-            return;
-        }
-        ByteBuffer bytes = ByteBuffer.allocate(keys.size() * KEY_BYTES);
-        keys.forEach(key -> bytes.putLong(key.volume()).putLong(key.high()).putLong(key.low()));
-        DurableFiles.write(file, bytes.array());
+        List<byte[]> due = notes.keys(queueStart(kind, fromMs), queueStart(kind, untilMs + 1), limit);
+        earliestMs.put(
+                kind, due.isEmpty() ? untilMs : ByteBuffer.wrap(due.get(0)).getLong(1));
+        return due;
     }
 
-    /** Reads the released extents from a file, if it exists, and deletes it. Their grace begins anew. */
-    void load(Path file, Lengths lengths) {
+    private synchronized void forget(ExtentKey key, Mark mark) throws IOException {
+        if (mark.equals(markOf(key))) {
+            replace(key, mark, null);
+        }
+    }
+
+    private Mark markOf(ExtentKey key) throws IOException {
+        byte[] value = notes.get(keyAfter(new byte[] {MARK}, key));
+        if (value == null) {
+            return null;
+        }
+        ByteBuffer buffer = ByteBuffer.wrap(value);
+        return new Mark(buffer.get(), buffer.getLong(), buffer.getLong(), buffer.getLong());
+    }
+
+    /** Either mark may be null. */
+    private void replace(ExtentKey key, Mark former, Mark next) throws IOException {
+        List<Note> changes = new ArrayList<>();
+        long bytes = releasedBytes;
+        byte[] value = null;
+        if (former != null) {
+            changes.add(new Note(keyAfter(queueStart(former.kind(), former.timeMs()), key), null));
+            bytes -= former.bytes();
+        }
+        if (next != null) {
+            changes.add(new Note(keyAfter(queueStart(next.kind(), next.timeMs()), key), new byte[0]));
+            bytes += next.bytes();
+            earliestMs.merge(next.kind(), next.timeMs(), Math::min);
+            value = Bytes.concat(
+                    queueStart(next.kind(), next.timeMs()),
+                    Longs.toByteArray(next.version()),
+                    Longs.toByteArray(next.bytes()));
+        }
+        changes.add(new Note(keyAfter(new byte[] {MARK}, key), value));
+        changes.add(new Note(TOTALS, Bytes.concat(Longs.toByteArray(bytes), Longs.toByteArray(nowMs()))));
+        notes.write(changes);
+        releasedBytes = bytes;
+    }
+
+    private static byte[] queueStart(byte kind, long timeMs) {
+        return ByteBuffer.allocate(1 + Long.BYTES).put(kind).putLong(timeMs).array();
+    }
+
+    private static byte[] keyAfter(byte[] prefix, ExtentKey key) {
+        return ByteBuffer.allocate(prefix.length + KEY_BYTES)
+                .put(prefix)
+                .putLong(key.volume())
+                .putLong(key.high())
+                .putLong(key.low())
+                .array();
+    }
+
+    /** Takes over the released extents that an earlier release has saved in a file, and deletes it. Their grace begins anew. */
+    void load(Path file, Lengths lengths, long version) {
         try {
             if (Files.exists(file)) {
                 ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
                 while (bytes.remaining() >= KEY_BYTES) {
                     ExtentKey key = new ExtentKey(bytes.getLong(), bytes.getLong(), bytes.getLong());
-                    released(key, lengths.of(key));
+                    released(key, lengths.of(key), version);
                 }
                 Files.delete(file);
             }

@@ -58,6 +58,9 @@ final class ExtentReconciler implements DownloadPool.Queue {
     /** The mover gives up a move that makes no progress for so long. */
     private static final long MOVE_PATIENCE_MS = 60_000;
 
+    /** One round of maintenance frees at most so many extents, so that the other replicas of the node get their turn. */
+    private static final int MAX_FREED_AT_ONCE = 200_000;
+
     private final UUID group;
     private final Path releasedFile;
     private final ReplicaResources resources;
@@ -66,11 +69,12 @@ final class ExtentReconciler implements DownloadPool.Queue {
     private final Supplier<Replica.Reading> readNow;
     private final BooleanSupplier isWorking;
     private final MissingExtents missing;
-    private final ExtentReaper reaper;
+    private final LongSupplier nanoTime;
     private final DamagedExtents damaged;
     private final AtomicLong repaired = new AtomicLong();
 
     private StoredShares extents;
+    private ExtentReaper reaper;
 
     /** When the first log entry since the start was applied; 0 until then. For the apply thread. */
     private long appliesSinceMs;
@@ -105,7 +109,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
         this.isWorking = isWorking;
 
         this.missing = new MissingExtents(nanoTime);
-        this.reaper = new ExtentReaper(resources.extentOptions(), resources.clock(), nanoTime);
+        this.nanoTime = nanoTime;
     }
 
     /** @param listener learns that an audit could not read the state */
@@ -116,14 +120,14 @@ final class ExtentReconciler implements DownloadPool.Queue {
     void open(StoredShares opened) {
         extents = opened;
         share = presentShare();
-        reaper.load(releasedFile, this::storedLength);
+        reaper = new ExtentReaper(opened.notes(), resources.extentOptions(), resources.clock(), nanoTime);
+        reaper.load(releasedFile, this::storedLength, version());
         damaged.load();
         resources.maintenance().execute(this::audit);
     }
 
-    /** To be called when nothing is applied any more. */
-    void close() throws IOException {
-        reaper.save(releasedFile);
+    private long version() {
+        return store.get().position().version();
     }
 
     void stateReplaced() {
@@ -228,13 +232,11 @@ final class ExtentReconciler implements DownloadPool.Queue {
             stateReplaced();
         }
         for (ExtentRef extent : outcome.referenced()) {
-            reaper.referenced(share.keyOf(MissingExtents.key(extent)));
             if (lacks(share, extent)) {
                 missing.add(extent, arrivalNanos(committedMs));
             }
         }
         for (ExtentCopy copy : outcome.copies()) {
-            reaper.referenced(share.keyOf(MissingExtents.key(copy.extent())));
             if (lacks(share, copy.extent())) {
                 missing.add(copy, isMoveUnderWay(committedMs));
             }
@@ -242,15 +244,34 @@ final class ExtentReconciler implements DownloadPool.Queue {
         if (!outcome.copies().isEmpty()) {
             repair();
         }
-        for (ExtentRef extent : outcome.released()) {
-            missing.remove(extent);
-            if (share.bytesOf(extent) > 0) {
-                reaper.released(share.keyOf(MissingExtents.key(extent)), share.bytesOf(extent));
-            }
-        }
+        outcome.released().forEach(missing::remove);
+        tellReaper(outcome);
         for (long volume : outcome.droppedVolumes()) {
             missing.removeVolume(volume);
             resources.maintenance().execute(() -> dropVolume(volume));
+        }
+    }
+
+    /** An index that cannot be written must not halt the replica. The audit finds the extents that get no mark. */
+    private void tellReaper(ApplyOutcome outcome) {
+        long version = version();
+        try {
+            for (ExtentRef extent : outcome.referenced()) {
+                reaper.referenced(share.keyOf(MissingExtents.key(extent)), version);
+            }
+            for (ExtentCopy copy : outcome.copies()) {
+                reaper.referenced(share.keyOf(MissingExtents.key(copy.extent())), version);
+            }
+            for (ExtentRef extent : outcome.released()) {
+                if (share.bytesOf(extent) > 0) {
+                    reaper.released(share.keyOf(MissingExtents.key(extent)), share.bytesOf(extent), version);
+                }
+            }
+        } catch (IOException e) {
+            LOG.warn(
+                    "group {}: some released extents will be freed after extents.orphan-grace: {}",
+                    group,
+                    e.toString());
         }
     }
 
@@ -364,7 +385,11 @@ final class ExtentReconciler implements DownloadPool.Queue {
             });
             extents.forEach((key, location) -> {
                 if (!isNeeded(reading.view(), key) && canJudge(present, stateMs, location)) {
-                    reaper.unreferenced(key, location);
+                    try {
+                        reaper.unreferenced(key, location, version());
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
                 }
                 return isWorking.getAsBoolean();
             });
@@ -415,9 +440,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
         if (fullAudit || !isAudited() || missing.needsAudit()) {
             audit();
         }
-        for (ExtentKey key : reaper.takeDue(spaceIsScarce)) {
-            freeIfUnreferenced(key);
-        }
+        reaper.reap(spaceIsScarce, version(), MAX_FREED_AT_ONCE, this::freeIfUnreferenced);
         extents.reclaim(spaceIsScarce);
     }
 

@@ -256,6 +256,8 @@ public final class Replica {
     public void flush() throws IOException {
         extents.flush();
         store.flush();
+        // The state may have advanced meanwhile, and no replay would repeat the releases that it has now made durable.
+        extents.flush();
         stateDirectory.copyManifest();
     }
 
@@ -562,9 +564,8 @@ public final class Replica {
             }
             if (store != null) {
                 store.flush();
-                reconciler.close();
             }
-        } catch (IOException | RuntimeException e) {
+        } catch (RuntimeException e) {
             LOG.warn("group {}: replica did not close cleanly; it will replay its log", group, e);
         } finally {
             if (store != null) {

@@ -5,6 +5,7 @@ import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentReader;
 import io.moorage.node.extent.ExtentStore;
+import io.moorage.node.extent.IndexNotes;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
@@ -24,6 +25,8 @@ interface StoredShares {
     void read(ExtentKey key, int offset, int length, boolean isUncached, ExtentReader.Sink sink) throws IOException;
 
     void forEach(BiPredicate<ExtentKey, ExtentLocation> visitor);
+
+    IndexNotes notes();
 
     void free(ExtentKey key) throws IOException;
 
@@ -63,6 +66,11 @@ interface StoredShares {
         @Override
         public void forEach(BiPredicate<ExtentKey, ExtentLocation> visitor) {
             extents.forEach(visitor);
+        }
+
+        @Override
+        public IndexNotes notes() {
+            return extents.notes();
         }
 
         @Override

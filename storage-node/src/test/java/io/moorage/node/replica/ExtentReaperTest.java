@@ -6,13 +6,18 @@ import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentStore;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ExtentReaperTest {
     private static final Instant NOW = Instant.ofEpochSecond(1_700_000_000);
@@ -20,11 +25,23 @@ class ExtentReaperTest {
     private static final ExtentKey UNCOMMITTED = new ExtentKey(1, 2, 4);
 
     private final AtomicLong nanos = new AtomicLong(Long.MAX_VALUE - 5);
-    private final ExtentReaper reaper =
-            new ExtentReaper(ExtentStore.Options.DEFAULT, InstantSource.fixed(NOW), nanos::get);
+    private final ModelNotes notes = new ModelNotes();
+    private Instant now = NOW;
+    private ExtentReaper reaper = start();
+
+    private ExtentReaper start() {
+        return new ExtentReaper(notes, ExtentStore.Options.DEFAULT, () -> now, nanos::get);
+    }
 
     private void pass(Duration time) {
         nanos.addAndGet(time.toNanos());
+        now = now.plus(time);
+    }
+
+    private List<ExtentKey> takeDue(boolean spaceIsScarce) throws IOException {
+        List<ExtentKey> due = new ArrayList<>();
+        reaper.reap(spaceIsScarce, 10, Integer.MAX_VALUE, due::add);
+        return due;
     }
 
     private static ExtentLocation written(Duration ago) {
@@ -32,57 +49,92 @@ class ExtentReaperTest {
     }
 
     @Test
-    void releasedExtentStaysForReadersAndForLessTimeWhenSpaceIsScarce() {
-        reaper.released(RELEASED, 100);
+    void releasedExtentStaysForReadersAndForLessTimeWhenSpaceIsScarce() throws IOException {
+        reaper.released(RELEASED, 100, 1);
         pass(Duration.ofSeconds(59));
-        assertThat(reaper.takeDue(true)).isEmpty();
+        assertThat(takeDue(true)).isEmpty();
         pass(Duration.ofSeconds(1));
-        assertThat(reaper.takeDue(false)).isEmpty();
-        assertThat(reaper.takeDue(true)).containsExactly(RELEASED);
+        assertThat(takeDue(false)).isEmpty();
+        assertThat(takeDue(true)).containsExactly(RELEASED);
     }
 
-    @Test
-    void releasedExtentIsDueAfterTheReaderGrace() {
-        reaper.released(RELEASED, 100);
-        pass(Duration.ofMinutes(10));
-        assertThat(reaper.takeDue(false)).containsExactly(RELEASED);
-        assertThat(reaper.releasedBytes()).isZero();
-    }
-
-    @Test
-    void possibleUploadKeepsItsGraceWhenSpaceIsScarce() {
-        reaper.unreferenced(UNCOMMITTED, written(Duration.ofHours(23)));
-        pass(Duration.ofMinutes(59));
-        assertThat(reaper.takeDue(true)).isEmpty();
+    @ParameterizedTest
+    @ValueSource(ints = {2_100, 210_000})
+    void allReleasedExtentsAreDueAfterTheReaderGraceAlsoAcrossARestart(int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            reaper.released(new ExtentKey(1, 2, i), 100, 1);
+        }
+        pass(Duration.ofMinutes(8));
+        notes.reads = 0;
+        reaper = start();
         pass(Duration.ofMinutes(1));
-        assertThat(reaper.takeDue(true)).containsExactly(UNCOMMITTED);
+        assertThat(takeDue(false)).isEmpty();
+        assertThat(notes.reads).isEqualTo(1);
+        assertThat(reaper.releasedBytes()).isEqualTo(100L * count);
+
+        pass(Duration.ofMinutes(1));
+        assertThat(takeDue(false)).hasSize(count);
+        assertThat(notes.reads).isEqualTo(1 + 3L * count);
+        assertThat(reaper.releasedBytes()).isZero();
+        assertThat(notes.size()).isEqualTo(1);
     }
 
     @Test
-    void releasedExtentsAreSavedAndPossibleUploadsAreNot(@TempDir Path directory) throws IOException {
+    void aReplayOfTheLogDoesNotBeginTheGraceAnew() throws IOException {
+        reaper.released(RELEASED, 100, 2);
+        pass(Duration.ofHours(1));
+        reaper = start();
+        reaper.referenced(RELEASED, 1);
+        reaper.released(RELEASED, 100, 2);
+        assertThat(takeDue(false)).as("the state may still be catching up").isEmpty();
+        pass(Duration.ofMinutes(1));
+        assertThat(takeDue(false)).containsExactly(RELEASED);
+    }
+
+    @Test
+    void aStateFromBeforeTheReleaseFreesNothing() throws IOException {
+        reaper.released(RELEASED, 100, 11);
+        pass(Duration.ofHours(1));
+        assertThat(takeDue(false)).isEmpty();
+    }
+
+    @Test
+    void aClockThatWasSetBackDoesNotProlongTheGrace() throws IOException {
+        reaper.released(RELEASED, 100, 1);
+        now = now.minus(Duration.ofDays(1));
+        reaper = start();
+        pass(Duration.ofMinutes(10));
+        assertThat(takeDue(false)).containsExactly(RELEASED);
+    }
+
+    @Test
+    void possibleUploadKeepsItsGraceWhenSpaceIsScarce() throws IOException {
+        reaper.unreferenced(UNCOMMITTED, written(Duration.ofHours(23)), 1);
+        pass(Duration.ofMinutes(59));
+        assertThat(takeDue(true)).isEmpty();
+        pass(Duration.ofMinutes(1));
+        assertThat(takeDue(true)).containsExactly(UNCOMMITTED);
+    }
+
+    @Test
+    void theFileOfAnEarlierReleaseIsTakenOver(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("released");
-        reaper.load(file, key -> 0);
-        reaper.released(RELEASED, 100);
-        reaper.unreferenced(UNCOMMITTED, written(Duration.ZERO));
-        reaper.save(file);
-
-        ExtentReaper restarted = new ExtentReaper(ExtentStore.Options.DEFAULT, InstantSource.fixed(NOW), nanos::get);
-        restarted.load(file, key -> 100);
+        Files.write(
+                file, ByteBuffer.allocate(24).putLong(1).putLong(2).putLong(3).array());
+        reaper.load(file, key -> 100, 1);
         assertThat(file).as("read only once").doesNotExist();
-        assertThat(restarted.releasedBytes()).isEqualTo(100);
-        pass(Duration.ofDays(2));
-        assertThat(restarted.takeDue(false)).containsExactly(RELEASED);
-        restarted.save(file);
-        assertThat(file).as("nothing is left to save").doesNotExist();
+        assertThat(reaper.releasedBytes()).isEqualTo(100);
+        pass(Duration.ofMinutes(10));
+        assertThat(takeDue(false)).containsExactly(RELEASED);
     }
 
     @Test
-    void extentThatIsReferencedAgainStays() {
-        reaper.released(RELEASED, 100);
+    void extentThatIsReferencedAgainStays() throws IOException {
+        reaper.released(RELEASED, 100, 1);
         assertThat(reaper.releasedBytes()).isEqualTo(100);
-        reaper.referenced(RELEASED);
+        reaper.referenced(RELEASED, 2);
         assertThat(reaper.releasedBytes()).isZero();
         pass(Duration.ofDays(2));
-        assertThat(reaper.takeDue(true)).isEmpty();
+        assertThat(takeDue(true)).isEmpty();
     }
 }

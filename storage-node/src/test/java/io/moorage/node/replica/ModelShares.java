@@ -44,6 +44,7 @@ final class ModelShares implements StoredShares {
     private final ModelNode node;
     private final ModelGroup group;
     private final NavigableMap<ExtentKey, Stored> files = new TreeMap<>();
+    private final ModelNotes notes = new ModelNotes();
     private long usedBytes;
 
     ModelShares(ModelCluster cluster, ModelNode node, ModelGroup group) {
@@ -126,6 +127,11 @@ final class ModelShares implements StoredShares {
                 return;
             }
         }
+    }
+
+    @Override
+    public ModelNotes notes() {
+        return notes;
     }
 
     @Override
