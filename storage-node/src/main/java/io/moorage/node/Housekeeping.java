@@ -40,6 +40,11 @@ final class Housekeeping implements AutoCloseable {
     /** A group without other commands compares its states only in every so many rounds: each comparison wakes all its members. */
     private static final int QUIET_COMPARISON_ROUNDS = 10;
 
+    /** Records that the audits of all replicas compare in one round: about 800 a second, which takes less than 1% of a core. */
+    private static final int AUDIT_RECORDS = 4000;
+
+    private static final int MIN_AUDIT_RECORDS = 100;
+
     private static final long SLOW_ROUND_MS =
             TimeScale.pause(Duration.ofSeconds(5)).toMillis();
 
@@ -189,7 +194,9 @@ final class Housekeeping implements AutoCloseable {
             lastAuditNanos = System.nanoTime();
         }
         boolean isScarce = space.isScarce();
-        forEachReplica(replica -> replica.maintain(isAuditDue, isScarce));
+        int records = Math.max(
+                MIN_AUDIT_RECORDS, AUDIT_RECORDS / Math.max(1, raft.groups().size()));
+        forEachReplica(replica -> replica.maintain(isAuditDue, records, isScarce));
     }
 
     private void expireLeases(UUID group) {

@@ -106,7 +106,7 @@ public record NodeConfig(
      * @param fileBytes an extent file is closed at this size
      * @param readerGrace released extents stay readable for this long
      * @param orphanGrace extents whose entry was never committed are kept for this long
-     * @param auditInterval time between comparisons of a replica's extents with its state
+     * @param auditInterval shortest time between the starts of two comparisons of a replica's extents with its state
      * @param directWrites write data with O_DIRECT where the file system supports it
      */
     public record Extents(
@@ -286,7 +286,7 @@ public record NodeConfig(
                                 Duration.ofMinutes(10),
                                 100,
                                 Long.MAX_VALUE,
-                                "How often a replica compares its extents with its state."),
+                                "How often a replica begins to compare its extents with its state. That is paced, and takes longer in a large store."),
                         settings.flag(
                                 "extents.direct-writes",
                                 true,

@@ -1,15 +1,19 @@
 package io.moorage.node.replica;
 
+import com.google.common.hash.Hashing;
 import io.moorage.node.extent.ExtentException;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentReader;
+import io.moorage.node.extent.IndexNotes;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
+import io.moorage.node.replica.AuditPosition.Part;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.StoreView;
+import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.stripe.MemberShards;
@@ -18,15 +22,21 @@ import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.Slot;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -39,13 +49,16 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps a replica's extents consistent with its state. Extents that the state refers to and that are missing or corrupt are
  * downloaded from other members ({@link MissingExtents}); extents without a reference are freed after a grace
- * ({@link ExtentReaper}). Both lists follow the log entries as they are applied, are bounded, and are lost in a crash: an audit,
- * which compares all extents with the state, rebuilds them at every start and from time to time.
+ * ({@link ExtentReaper}). Both follow the log entries as they are applied.
+ *
+ * <p>An <b>audit</b> compares all extents with the state, page by page, and finds what those two have missed. It normally advances by one
+ * page in each round of {@link #maintain}, and continues after a restart. It runs at full speed, and from the beginning, while the replica
+ * does not know which extents it lacks. After a restart, an {@link Inventory} usually tells that.
  *
  * <p>In a striped group the replica stores one shard of each extent, see {@link Share}. {@link MissingExtents} then has the keys of extents,
  * and the extent store and the reaper have those of shards.
  *
- * <p>Thread-safe once it is open.
+ * <p>Thread-safe once it is open. {@link #auditing} is held while the state is read, so the apply thread must not take it.
  */
 final class ExtentReconciler implements DownloadPool.Queue {
     private static final Logger LOG = LoggerFactory.getLogger(ExtentReconciler.class);
@@ -61,8 +74,15 @@ final class ExtentReconciler implements DownloadPool.Queue {
     /** One round of maintenance frees at most so many extents, so that the other replicas of the node get their turn. */
     private static final int MAX_FREED_AT_ONCE = 200_000;
 
+    /** Records that an audit at full speed compares before the other replicas of the node get their turn. */
+    private static final int AUDIT_PAGE = 2000;
+
+    /** How long a restarted replica waits for its log to lead to the state of its inventory. */
+    private static final long REPLAY_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     private final UUID group;
     private final Path releasedFile;
+    private final Path stateIdentityFile;
     private final ReplicaResources resources;
     private final Supplier<List<Member>> members;
     private final Supplier<GroupStore> store;
@@ -82,8 +102,38 @@ final class ExtentReconciler implements DownloadPool.Queue {
     private volatile Share share;
     private volatile Consumer<StoreIoException> onAuditFailure = failure -> {};
 
-    /** The share for which the last audit has looked; null if none was completed since the state was opened. */
+    /** The share of which {@link #missing} knows all that the replica lacks; null if there is none. */
     private volatile Share audited;
+
+    private final AtomicBoolean isAuditQueued = new AtomicBoolean();
+
+    /** Guards the next six fields. */
+    private final Object auditing = new Object();
+
+    private AuditPosition position = AuditPosition.END;
+    private AuditPosition savedPosition = AuditPosition.END;
+    private boolean isAuditDue;
+    private boolean hasBeenInDoubt;
+
+    /** The share for which the running audit has looked from its beginning; null if it was resumed. */
+    private Share auditedFromStart;
+
+    /** Where the search for extents that did not fit into {@link #missing} continues. */
+    private ExtentKey refillAfter;
+
+    /** Guards the next four fields, and keeps {@link #missing} in step with {@link #followed}. */
+    private final Object following = new Object();
+
+    /** The state whose changes were all seen. */
+    private GroupStore.Position followed;
+
+    private long database;
+    private Inventory savedInventory;
+
+    /** The inventory that the start has found, until it is used or useless. */
+    private volatile Inventory awaited;
+
+    private long openedNanos;
 
     /**
      * @param directory of the replica
@@ -101,6 +151,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
             LongSupplier nanoTime) {
         this.group = group;
         this.releasedFile = directory.resolve("released-extents");
+        this.stateIdentityFile = directory.resolve("state").resolve("IDENTITY");
         this.damaged = new DamagedExtents(directory.resolve("damaged-extents"));
         this.resources = resources;
         this.members = members;
@@ -123,7 +174,86 @@ final class ExtentReconciler implements DownloadPool.Queue {
         reaper = new ExtentReaper(opened.notes(), resources.extentOptions(), resources.clock(), nanoTime);
         reaper.load(releasedFile, this::storedLength, version());
         damaged.load();
-        resources.maintenance().execute(this::audit);
+        openedNanos = nanoTime.getAsLong();
+        Inventory found = null;
+        try {
+            synchronized (auditing) {
+                savedPosition = AuditPosition.read(opened.notes());
+                position = savedPosition;
+                isAuditDue = position.part() == Part.NONE;
+            }
+            found = Inventory.read(opened.notes()).orElse(null);
+        } catch (IOException e) {
+            LOG.warn("group {}: auditing all extents: {}", group, e.toString());
+        }
+        synchronized (following) {
+            database = identifyDatabase();
+            savedInventory = found;
+            awaited = found;
+            if (found == null) {
+                hurryAudit();
+            } else {
+                resources.maintenance().execute(() -> audit(AUDIT_PAGE, false));
+            }
+            follow();
+        }
+    }
+
+    /** RocksDB gives each new database a random identity. */
+    private long identifyDatabase() {
+        try {
+            return Hashing.farmHashFingerprint64()
+                    .hashBytes(Files.readAllBytes(stateIdentityFile))
+                    .asLong();
+        } catch (IOException e) {
+            // Equal to none before it.
+            return UUID.randomUUID().getLeastSignificantBits();
+        }
+    }
+
+    /** Notes that all changes up to the present state were seen, and uses the inventory if it is of that state. */
+    private void follow() {
+        followed = store.get().position();
+        Inventory inventory = awaited;
+        Share present = share;
+        if (inventory == null) {
+            return;
+        }
+        if (inventory.isOf(database, followed.hash(), present.slot())) {
+            awaited = null;
+            inventory.missing().forEach(extent -> missing.add(extent, 0));
+            resources.maintenance().execute(() -> trustInventory(present));
+        } else if (inventory.database() != database || inventory.index() <= followed.index()) {
+            awaited = null;
+            hurryAudit();
+        }
+    }
+
+    private void trustInventory(Share present) {
+        synchronized (auditing) {
+            // An audit that has begun meanwhile may have failed, or forgotten an overflow.
+            if (!hasBeenInDoubt && present == share) {
+                recheckDamaged(present);
+                audited = present;
+            }
+        }
+        repair();
+    }
+
+    /** Records in the extent index which extents the replica lacks, or that this is unknown. */
+    void saveInventory() throws IOException {
+        synchronized (following) {
+            // In this order, because an audit gives up its claim before it forgets an overflow.
+            Optional<List<ExtentRef>> lacking = missing.all(Inventory.MAX_MISSING);
+            Inventory inventory = lacking.filter(all -> isAudited())
+                    .map(all -> new Inventory(database, followed.index(), followed.hash(), share.slot(), all))
+                    .orElse(null);
+            if (!Objects.equals(inventory, savedInventory)) {
+                byte[] value = inventory == null ? null : inventory.toBytes();
+                extents.notes().write(List.of(new IndexNotes.Note(IndexNotes.inventoryKey(), value)));
+                savedInventory = inventory;
+            }
+        }
     }
 
     private long version() {
@@ -131,21 +261,26 @@ final class ExtentReconciler implements DownloadPool.Queue {
     }
 
     void stateReplaced() {
-        Share next = presentShare();
-        audited = null;
-        if (!next.equals(share)) {
-            missing.clear();
+        synchronized (following) {
+            Share next = presentShare();
+            audited = null;
+            if (!next.equals(share)) {
+                missing.clear();
+            }
+            // Another object also if it is equal, so that an audit of the former state does not count.
+            share = next;
+            awaited = null;
+            database = identifyDatabase();
+            follow();
         }
-        // Another object also if it is equal, so that an audit of the former state does not count.
-        share = next;
-        resources.maintenance().execute(this::audit);
+        hurryAudit();
     }
 
     private Share presentShare() {
         return Share.of(group, resources.nodeId(), store.get().redundancy());
     }
 
-    /** Whether an audit was completed since the state was opened, and since the replica has its slot. */
+    /** Whether the replica knows which extents of its present state and slot it lacks, from an audit or an inventory. */
     boolean isAudited() {
         return audited == share;
     }
@@ -225,6 +360,13 @@ final class ExtentReconciler implements DownloadPool.Queue {
 
     /** @param committedMs timestamp of the log entry, by its leader's clock */
     void applied(ApplyOutcome outcome, long committedMs) throws IOException {
+        synchronized (following) {
+            noteChanges(outcome, committedMs);
+            follow();
+        }
+    }
+
+    private void noteChanges(ApplyOutcome outcome, long committedMs) throws IOException {
         if (appliesSinceMs == 0) {
             appliesSinceMs = resources.clock().millis();
         }
@@ -363,47 +505,134 @@ final class ExtentReconciler implements DownloadPool.Queue {
                         && !others.contains(slots.get(slot).getOwner()));
     }
 
-    /** Finds missing and unreferenced extents by comparing all extents with the state. */
-    private void audit() {
-        Share present = share;
-        long stateMs = store.get().position().timeMs();
-        if (missing.hasOverflown()) {
-            audited = null;
+    /** Lets the audit run at full speed until the replica knows what it lacks. */
+    private void hurryAudit() {
+        if (isAuditQueued.compareAndSet(false, true)) {
+            resources.maintenance().execute(() -> {
+                isAuditQueued.set(false);
+                if (audit(AUDIT_PAGE, true) && !isAudited()) {
+                    hurryAudit();
+                }
+            });
         }
-        missing.clearOverflow();
+    }
+
+    /**
+     * Compares the next page of extents, if an audit is under way or due. Returns false if that has failed, or the replica has stopped.
+     *
+     * @param isHurried whether to give up a running audit that cannot tell what the replica lacks
+     */
+    private boolean audit(int records, boolean isHurried) {
+        synchronized (auditing) {
+            Share present = share;
+            try {
+                if (!isWorking.getAsBoolean()) {
+                    return false;
+                }
+                if (isHurried && audited == present && missing.needsAudit()) {
+                    refill(present);
+                }
+                boolean canTell = position.part() == Part.REFERENCED && auditedFromStart == present;
+                if (isHurried ? audited != present && !canTell : isAuditDue && position.part() == Part.NONE) {
+                    beginAudit(present);
+                }
+                if (position.part() == Part.REFERENCED) {
+                    auditReferenced(present, records);
+                }
+                if (position.part() == Part.STORED) {
+                    auditStored(present, records);
+                }
+                repair();
+                return true;
+            } catch (RuntimeException e) {
+                audited = null;
+                hasBeenInDoubt = true;
+                position = AuditPosition.END;
+                if (e instanceof StoreIoException unreadable) {
+                    onAuditFailure.accept(unreadable);
+                }
+                if (isWorking.getAsBoolean()) {
+                    LOG.warn("group {}: audit of extents failed and will be repeated: {}", group, e.toString());
+                }
+                return false;
+            }
+        }
+    }
+
+    private void beginAudit(Share present) {
+        isAuditDue = false;
+        position = AuditPosition.START;
+        auditedFromStart = present;
+        if (audited != present) {
+            hasBeenInDoubt |= missing.hasOverflown();
+            missing.clearOverflow();
+            refillAfter = null;
+        }
         recheckDamaged(present);
-        try (Replica.Reading reading = readNow.get()) {
-            reading.view().forEachExtent(extent -> {
-                try {
-                    if (lacks(present, extent)) {
-                        missing.add(extent, 0);
-                    }
-                } catch (IOException e) {
-                    throw new UncheckedIOException(e);
-                }
-                return isWorking.getAsBoolean();
-            });
-            extents.forEach((key, location) -> {
-                if (!isNeeded(reading.view(), key) && canJudge(present, stateMs, location)) {
-                    try {
-                        reaper.unreferenced(key, location, version());
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
-                    }
-                }
-                return isWorking.getAsBoolean();
-            });
+    }
+
+    private void auditReferenced(Share present, int records) {
+        // Extents that did not fit are counted once.
+        boolean isCounted = audited == present && missing.hasOverflown();
+        ExtentKey last =
+                isCounted ? null : findLacking(present, position.after(), records, each -> missing.add(each, 0));
+        position = new AuditPosition(last == null ? Part.STORED : Part.REFERENCED, last);
+        if (last == null && auditedFromStart == present) {
             audited = present;
-            repair();
-        } catch (RuntimeException e) {
-            audited = null;
-            if (e instanceof StoreIoException unreadable) {
-                onAuditFailure.accept(unreadable);
-            }
-            if (isWorking.getAsBoolean()) {
-                LOG.warn("group {}: audit of extents failed and will be repeated: {}", group, e.toString());
+        }
+    }
+
+    /** Fills {@link #missing} with extents that did not fit. After the last of them, an audit has to confirm that there are no others. */
+    private void refill(Share present) {
+        while (audited == present && missing.hasRoomFor(AUDIT_PAGE) && isWorking.getAsBoolean()) {
+            refillAfter = findLacking(present, refillAfter, AUDIT_PAGE, missing::addOverflown);
+            if (refillAfter == null) {
+                audited = null;
+                position = AuditPosition.END;
             }
         }
+    }
+
+    /** Looks up a page of the state's extents. Returns where to continue, or null at the end. */
+    private ExtentKey findLacking(Share present, ExtentKey after, int records, Consumer<ExtentRef> lacking) {
+        byte[] from = after == null ? new byte[0] : Keys.extent(after.volume(), after.high(), after.low());
+        try (Replica.Reading reading = readNow.get()) {
+            return reading.view()
+                    .forEachExtentAfter(from, records, extent -> {
+                        try {
+                            if (lacks(present, extent)) {
+                                lacking.accept(extent);
+                            }
+                            return true;
+                        } catch (IOException e) {
+                            throw new UncheckedIOException(e);
+                        }
+                    })
+                    .map(ByteBuffer::wrap)
+                    .map(last -> new ExtentKey(last.getLong(), last.getLong(), last.getLong()))
+                    .orElse(null);
+        }
+    }
+
+    private void auditStored(Share present, int records) {
+        Map<ExtentKey, ExtentLocation> page = new LinkedHashMap<>();
+        extents.forEachAfter(position.after(), (key, location) -> {
+            page.put(key, location);
+            return page.size() < records;
+        });
+        ExtentKey last = null;
+        GroupStore.Position state = store.get().position();
+        try (Replica.Reading reading = readNow.get()) {
+            for (Map.Entry<ExtentKey, ExtentLocation> stored : page.entrySet()) {
+                last = stored.getKey();
+                if (!isNeeded(reading.view(), last) && canJudge(present, state.timeMs(), stored.getValue())) {
+                    reaper.unreferenced(last, stored.getValue(), state.version());
+                }
+            }
+        } catch (IOException e) {
+            LOG.warn("group {}: some unreferenced extents stay until the next audit: {}", group, e.toString());
+        }
+        position = page.size() < records ? AuditPosition.END : new AuditPosition(Part.STORED, last);
     }
 
     /** Reads the extents again that were found damaged and are not queued. They were repaired, freed, or found before a restart. */
@@ -436,10 +665,22 @@ final class ExtentReconciler implements DownloadPool.Queue {
     }
 
     /** See {@link Replica#maintain}. */
-    void maintain(boolean fullAudit, boolean spaceIsScarce) throws IOException {
-        if (fullAudit || !isAudited() || missing.needsAudit()) {
-            audit();
+    void maintain(boolean beginsAudit, int auditRecords, boolean spaceIsScarce) throws IOException {
+        boolean awaitsReplay = awaited != null && nanoTime.getAsLong() - openedNanos < REPLAY_PATIENCE_NANOS;
+        synchronized (auditing) {
+            isAuditDue |= beginsAudit;
+            if (isAudited() ? missing.needsAudit() : !awaitsReplay) {
+                hurryAudit();
+            } else {
+                audit(auditRecords, false);
+            }
+            if (!position.equals(savedPosition)) {
+                position.write(extents.notes());
+                savedPosition = position;
+            }
         }
+        // Before extents are freed that the state of the former inventory has.
+        saveInventory();
         reaper.reap(spaceIsScarce, version(), MAX_FREED_AT_ONCE, this::freeIfUnreferenced);
         extents.reclaim(spaceIsScarce);
     }

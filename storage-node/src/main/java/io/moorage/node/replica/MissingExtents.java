@@ -239,6 +239,28 @@ final class MissingExtents {
         return overflown && downloads.size() <= MAX_EXTENTS / 2;
     }
 
+    /** Whether so many more extents fit. */
+    synchronized boolean hasRoomFor(int extents) {
+        return downloads.size() + extents <= MAX_EXTENTS;
+    }
+
+    /** Adds an extent that did not fit before, unless it is queued. */
+    synchronized void addOverflown(ExtentRef extent) {
+        if (!contains(key(extent))) {
+            overflownBytes = Math.max(0, overflownBytes - extent.storedLength());
+            add(extent, 0);
+        }
+    }
+
+    /** Returns all extents; empty if there are more than the limit, or some did not fit. */
+    synchronized Optional<List<ExtentRef>> all(int limit) {
+        return overflown || downloads.size() > limit
+                ? Optional.empty()
+                : Optional.of(downloads.values().stream()
+                        .map(item -> item.download.extent())
+                        .toList());
+    }
+
     /** Forgets that extents did not fit, before an audit adds all again. */
     synchronized void clearOverflow() {
         overflown = false;

@@ -257,6 +257,7 @@ public final class Replica {
         extents.flush();
         store.flush();
         // The state may have advanced meanwhile, and no replay would repeat the releases that it has now made durable.
+        saveInventory();
         extents.flush();
         stateDirectory.copyManifest();
     }
@@ -396,13 +397,14 @@ public final class Replica {
     /**
      * Frees unreferenced extents. For the maintenance thread.
      *
-     * @param fullAudit compare all extents with the state first
+     * @param beginsAudit begin to compare all extents with the state, after the audit that is under way
+     * @param auditRecords how far an audit advances in this call
      * @param spaceIsScarce free released extents after a shorter grace, and give back all of their space
      */
-    public void maintain(boolean fullAudit, boolean spaceIsScarce) throws IOException {
+    public void maintain(boolean beginsAudit, int auditRecords, boolean spaceIsScarce) throws IOException {
         if (lifecycle.isWorking()) {
             stateDirectory.copyManifest();
-            reconciler.maintain(fullAudit, spaceIsScarce);
+            reconciler.maintain(beginsAudit, auditRecords, spaceIsScarce);
         }
     }
 
@@ -548,6 +550,14 @@ public final class Replica {
         return reconciler.repaired();
     }
 
+    private void saveInventory() {
+        try {
+            reconciler.saveInventory();
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("group {}: the next start may have to audit all extents: {}", group, e.toString());
+        }
+    }
+
     /** Flushes and closes the replica. If that fails, the log is replayed at the next start. */
     public void close() {
         lifecycle.become(State.CLOSED);
@@ -560,6 +570,7 @@ public final class Replica {
         long stamp = stateLock.writeLock();
         try {
             if (extents != null) {
+                saveInventory();
                 extents.close();
             }
             if (store != null) {

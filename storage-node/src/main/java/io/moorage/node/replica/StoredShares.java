@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** The disk and the peers as an {@link ExtentReconciler} uses them. Methods without a comment are those of {@link ExtentStore}. */
 @NullMarked
@@ -24,7 +25,7 @@ interface StoredShares {
 
     void read(ExtentKey key, int offset, int length, boolean isUncached, ExtentReader.Sink sink) throws IOException;
 
-    void forEach(BiPredicate<ExtentKey, ExtentLocation> visitor);
+    void forEachAfter(@Nullable ExtentKey after, BiPredicate<ExtentKey, ExtentLocation> visitor);
 
     IndexNotes notes();
 
@@ -64,8 +65,8 @@ interface StoredShares {
         }
 
         @Override
-        public void forEach(BiPredicate<ExtentKey, ExtentLocation> visitor) {
-            extents.forEach(visitor);
+        public void forEachAfter(@Nullable ExtentKey after, BiPredicate<ExtentKey, ExtentLocation> visitor) {
+            extents.forEachAfter(after, visitor);
         }
 
         @Override

@@ -470,7 +470,19 @@ public final class StoreView implements AutoCloseable {
      * @param visitor returns false to stop
      */
     public void forEachExtent(Predicate<ExtentRef> visitor) {
-        try (Cursor cursor = view.range(Family.REFS, new byte[0], Keys.END)) {
+        forEachExtentAfter(new byte[0], Long.MAX_VALUE, visitor);
+    }
+
+    /**
+     * Like {@link #forEachExtent}, for a part of the records. Those of extents outside extent files count too.
+     *
+     * @param after volume and id of the last extent that was looked at, as 24 bytes; empty to begin with the first
+     * @return where to continue; empty at the end, and if the visitor has stopped
+     */
+    public Optional<byte[]> forEachExtentAfter(byte[] after, long maxRecords, Predicate<ExtentRef> visitor) {
+        byte[] from = after.length == 0 ? after : Arrays.copyOf(after, after.length + 1);
+        long records = 0;
+        try (Cursor cursor = view.scan(Family.REFS, from, Keys.END)) {
             for (; cursor.valid(); cursor.next()) {
                 ByteBuffer key = ByteBuffer.wrap(cursor.key());
                 long volume = key.getLong();
@@ -480,11 +492,15 @@ public final class StoreView implements AutoCloseable {
                     ExtentRecord record = ExtentRecord.parse(cursor.value());
                     if (record.place() == null
                             && !visitor.test(new ExtentRef(volume, high, low, record.length(), record.crc32c()))) {
-                        return;
+                        break;
                     }
+                }
+                if (++records >= maxRecords) {
+                    return Optional.of(cursor.key());
                 }
             }
         }
+        return Optional.empty();
     }
 
     /**

@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -85,11 +86,14 @@ final class ModelNode {
         resources = newResources();
     }
 
-    /** Has only what an {@link ExtentReconciler} uses. */
     private ReplicaResources newResources() {
         DownloadPool downloads =
                 new DownloadPool(tasks::add, () -> downloadBudget > 0 && !disk.isFull(), cluster::nanoTime);
-        InstantSource clock = () -> Instant.ofEpochMilli(cluster.nowMs);
+        return resources(() -> Instant.ofEpochMilli(cluster.nowMs), tasks::add, downloads, id);
+    }
+
+    /** Has only what an {@link ExtentReconciler} uses. */
+    static ReplicaResources resources(InstantSource clock, Executor maintenance, DownloadPool downloads, String id) {
         return new ReplicaResources(
                 null,
                 null,
@@ -99,7 +103,7 @@ final class ModelNode {
                 null,
                 null,
                 null,
-                tasks::add,
+                maintenance,
                 null,
                 null,
                 null,

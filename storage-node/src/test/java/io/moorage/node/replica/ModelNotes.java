@@ -36,7 +36,14 @@ final class ModelNotes implements IndexNotes {
 
     @Override
     public void write(List<Note> notes) {
-        notes.forEach(note -> values.compute(note.key(), (key, former) -> note.value()));
+        for (Note note : notes) {
+            byte[] value = note.value();
+            if (value == null) {
+                values.remove(note.key());
+            } else {
+                values.put(note.key(), value);
+            }
+        }
     }
 
     @Override

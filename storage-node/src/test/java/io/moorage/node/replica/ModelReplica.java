@@ -13,6 +13,7 @@ import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.Role;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,8 @@ import org.jspecify.annotations.NullMarked;
 /** A real {@link GroupStore} and a real {@link ExtentReconciler}, joined as {@link Replica} joins them. */
 @NullMarked
 final class ModelReplica {
+    /** So few that an audit takes several rounds. */
+    private static final int AUDIT_RECORDS = 5;
 
     enum State {
         JOINING,
@@ -52,6 +55,8 @@ final class ModelReplica {
         this.group = group;
         this.shares = shares;
         this.directory = cluster.newDirectory();
+        unchecked(() -> Files.writeString(
+                Files.createDirectories(directory.resolve("state")).resolve("IDENTITY"), directory.toString()));
         shares.forgetDamage();
         open();
     }
@@ -119,7 +124,8 @@ final class ModelReplica {
     }
 
     void maintain(boolean isAuditDue) {
-        unchecked(() -> reconciler.maintain(isAuditDue, node.disk.freeBytes() < 2 * ModelNode.RESERVE_BYTES));
+        unchecked(() ->
+                reconciler.maintain(isAuditDue, AUDIT_RECORDS, node.disk.freeBytes() < 2 * ModelNode.RESERVE_BYTES));
         reconciler.repair();
     }
 

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** The extent files of a {@link ModelReplica}: a set of copies or shards without bytes. A download needs one copy, or k shards. */
 @NullMarked
@@ -121,8 +122,8 @@ final class ModelShares implements StoredShares {
     }
 
     @Override
-    public void forEach(BiPredicate<ExtentKey, ExtentLocation> visitor) {
-        for (Map.Entry<ExtentKey, Stored> file : files.entrySet()) {
+    public void forEachAfter(@Nullable ExtentKey after, BiPredicate<ExtentKey, ExtentLocation> visitor) {
+        for (Map.Entry<ExtentKey, Stored> file : (after == null ? files : files.tailMap(after, false)).entrySet()) {
             if (!visitor.test(file.getKey(), file.getValue().location)) {
                 return;
             }
