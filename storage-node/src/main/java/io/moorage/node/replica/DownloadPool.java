@@ -12,8 +12,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Runs the downloads of extents for all replicas of a node, which take turns. Four run at a time, and one while clients use the node. That
- * leaves room for their requests, and healing still advances under any load. Thread-safe.
+ * Runs the downloads of extents for all replicas of a node, which take turns. Four run at a time, three while clients use the node,
+ * and one under a heavy load. That leaves room for their requests, and healing still advances under any load. Thread-safe.
  */
 @NullMarked
 public final class DownloadPool {
@@ -23,6 +23,9 @@ public final class DownloadPool {
 
     /** The operator and the mover alone stay below this. */
     private static final int BUSY_REQUESTS_PER_SECOND = 20;
+
+    /** One request of a client may count several times: as a command, as a read, and for each extent. */
+    private static final int HEAVY_REQUESTS_PER_SECOND = 1000;
 
     /** The downloads of one replica. */
     interface Queue {
@@ -45,7 +48,7 @@ public final class DownloadPool {
     private long periodStartNanos;
 
     @GuardedBy("this")
-    private boolean isBusy;
+    private int maxWorkers = MAX_DOWNLOADS;
 
     /** Starts a download only while {@code hasRoom} says that the disk has room for another extent. */
     public DownloadPool(Executor threads, BooleanSupplier hasRoom, LongSupplier nanoTime) {
@@ -123,9 +126,14 @@ public final class DownloadPool {
     private int limit() {
         long elapsedNanos = nanoTime.getAsLong() - periodStartNanos;
         if (elapsedNanos >= PERIOD_NANOS) {
-            isBusy = requests.sumThenReset() * 1e9 / elapsedNanos >= BUSY_REQUESTS_PER_SECOND;
+            double perSecond = requests.sumThenReset() * 1e9 / elapsedNanos;
+            if (perSecond >= HEAVY_REQUESTS_PER_SECOND) {
+                maxWorkers = 1;
+            } else {
+                maxWorkers = perSecond >= BUSY_REQUESTS_PER_SECOND ? MAX_DOWNLOADS - 1 : MAX_DOWNLOADS;
+            }
             periodStartNanos += elapsedNanos;
         }
-        return isBusy ? 1 : MAX_DOWNLOADS;
+        return maxWorkers;
     }
 }

@@ -8,6 +8,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class DownloadPoolTest {
     private final Deque<Runnable> threads = new ArrayDeque<>();
@@ -46,14 +48,15 @@ class DownloadPoolTest {
         assertThat(mostRunning).isEqualTo(4);
     }
 
-    @Test
-    void oneDownloadRunsWhileClientsUseTheNode() {
-        pool.noteRequests(50);
+    @ParameterizedTest
+    @CsvSource({"50, 3", "500, 3", "1000, 1"})
+    void fewerDownloadsRunWhileClientsUseTheNode(int requests, int downloads) {
+        pool.noteRequests(requests);
         nowNanos += 1_000_000_000;
         pool.wake(queue("a", 6));
         runThreads();
         assertThat(done).hasSize(6);
-        assertThat(mostRunning).isEqualTo(1);
+        assertThat(mostRunning).isEqualTo(downloads);
 
         nowNanos += 1_000_000_000;
         pool.wake(queue("b", 6));
