@@ -148,7 +148,7 @@ final class ExtentReaper {
      * @param version of the present state
      * @param limit most extents of each kind
      */
-    void reap(boolean spaceIsScarce, long version, int limit, Freeing freeing) throws IOException {
+    void reap(boolean spaceIsScarce, LongSupplier version, int limit, Freeing freeing) throws IOException {
         long nowMs = nowMs();
         long graceMs = options.readerGrace().toMillis();
         long shortGraceMs = Math.min(graceMs, SCARCE_GRACE.toMillis());
@@ -160,7 +160,7 @@ final class ExtentReaper {
         }
     }
 
-    private void reap(byte kind, long untilMs, long version, int limit, Freeing freeing) throws IOException {
+    private void reap(byte kind, long untilMs, LongSupplier version, int limit, Freeing freeing) throws IOException {
         for (int left = limit; left > 0; left -= PAGE) {
             List<byte[]> due = due(kind, untilMs, Math.min(left, PAGE));
             for (byte[] queued : due) {
@@ -169,7 +169,7 @@ final class ExtentReaper {
                 ExtentKey key = new ExtentKey(buffer.getLong(), buffer.getLong(), buffer.getLong());
                 Mark mark = markOf(key);
                 if (mark != null && mark.kind() == kind && mark.timeMs() == timeMs) {
-                    if (mark.version() <= version) {
+                    if (mark.version() <= version.getAsLong()) {
                         freeing.freeIfUnreferenced(key);
                     }
                     forget(key, mark);

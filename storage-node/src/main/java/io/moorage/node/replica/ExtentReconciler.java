@@ -681,7 +681,7 @@ final class ExtentReconciler implements DownloadPool.Queue {
         }
         // Before extents are freed that the state of the former inventory has.
         saveInventory();
-        reaper.reap(spaceIsScarce, version(), MAX_FREED_AT_ONCE, this::freeIfUnreferenced);
+        reaper.reap(spaceIsScarce, this::version, MAX_FREED_AT_ONCE, this::freeIfUnreferenced);
         extents.reclaim(spaceIsScarce);
     }
 

@@ -40,7 +40,7 @@ class ExtentReaperTest {
 
     private List<ExtentKey> takeDue(boolean spaceIsScarce) throws IOException {
         List<ExtentKey> due = new ArrayList<>();
-        reaper.reap(spaceIsScarce, 10, Integer.MAX_VALUE, due::add);
+        reaper.reap(spaceIsScarce, () -> 10, Integer.MAX_VALUE, due::add);
         return due;
     }
 
