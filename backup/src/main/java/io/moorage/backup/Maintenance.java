@@ -61,7 +61,7 @@ public final class Maintenance {
         return SteppedWork.sequence(
                 () -> protectAndVerify(previous, now, verifyDays),
                 () -> search.begin(kept),
-                () -> search.damage().map(this::dropDamagedAndFail).orElseGet(() -> prune(expired, kept.size())));
+                () -> search.damage().map(this::dropDamagedAndFail).orElseGet(() -> prune(expired, kept.size(), now)));
     }
 
     private SteppedWork protectAndVerify(Instant previous, Instant now, int verifyDays) {
@@ -86,10 +86,11 @@ public final class Maintenance {
         });
     }
 
-    private SteppedWork prune(Set<StoredBackup> expired, int kept) {
+    private SteppedWork prune(Set<StoredBackup> expired, int kept, Instant now) {
         return SteppedWork.sequence(
                 () -> SteppedWork.forEach(
                         List.copyOf(expired), DELETIONS_PER_STEP, (backup, pace) -> repository.deleteBackup(backup)),
+                () -> repository.progressFiles().expire(now, this::keepForUnfinishedBackup),
                 packs::removeUnmarked,
                 () -> {
                     if (lockFailure != null) {
@@ -104,6 +105,12 @@ public final class Maintenance {
                                     .orElse("; found no object lock");
                     return SteppedWork.NONE;
                 });
+    }
+
+    private void keepForUnfinishedBackup(String blob) {
+        if (repository.contains(blob)) {
+            packs.mark(blob);
+        }
     }
 
     private String lockFailureSentence() {

@@ -23,18 +23,21 @@ import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Copies the state of a volume at one moment to a repository. Of files that have not changed since the previous backup of the volume,
- * nothing is read, and of the others only pieces that the repository does not have are stored.
+ * nothing is read, and of the others only pieces that the repository does not have are stored. Neither are pieces read that an unfinished
+ * backup has noted in the {@link ProgressLog}.
  *
  * <pre>
  *   photos/             the entries, as files and directories
@@ -85,6 +88,7 @@ public final class VolumeBackup implements VolumeCopy {
     private final AtomicLong unchangedBytes = new AtomicLong();
     private final VolumeListing listing;
     private final TreeWriter trees;
+    private final ProgressLog log;
     private final Workers workers = new Workers();
 
     private boolean hasBegun;
@@ -115,6 +119,11 @@ public final class VolumeBackup implements VolumeCopy {
      * @param bytesPerSecond at most so many are read
      */
     public VolumeBackup(VolumeStore store, Repository repository, long version, double bytesPerSecond) {
+        this(store, repository, version, bytesPerSecond, InstantSource.system());
+    }
+
+    VolumeBackup(VolumeStore store, Repository repository, long version, double bytesPerSecond, InstantSource clock) {
+        this.log = new ProgressLog(repository, "backup " + sourceTag(store.volume()), clock);
         this.store = store;
         this.repository = repository;
         this.asOf = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(30)).withAsOfVersion(version);
@@ -128,7 +137,7 @@ public final class VolumeBackup implements VolumeCopy {
     /** Does all steps without a pace, and {@link #finish}es. */
     public StoredBackup run(Instant time, String cluster, String resources, List<String> tags)
             throws IOException, InterruptedException {
-        try (workers) {
+        try (this) {
             boolean hasMore = true;
             while (hasMore) {
                 hasMore = step(Pace.UNLIMITED);
@@ -141,6 +150,7 @@ public final class VolumeBackup implements VolumeCopy {
     public boolean step(Pace pace) throws IOException, InterruptedException {
         if (!hasBegun) {
             previous = readPrevious();
+            log.load();
             store.mounts().root(asOf).ifPresent(trees::setRoot);
             hasBegun = true;
         }
@@ -198,6 +208,7 @@ public final class VolumeBackup implements VolumeCopy {
     @Override
     public void close() {
         workers.close();
+        log.stop();
     }
 
     /**
@@ -225,7 +236,7 @@ public final class VolumeBackup implements VolumeCopy {
             allTags.addAll(missing.tags());
             nodes.add(missing.finish(volume.name(), time));
         }
-        return repository.saveBackup(new StoredBackup(
+        StoredBackup stored = repository.saveBackup(new StoredBackup(
                 null,
                 time.toString(),
                 trees.finish(nodes),
@@ -234,6 +245,8 @@ public final class VolumeBackup implements VolumeCopy {
                 "moorage",
                 allTags,
                 "moorage"));
+        log.discard();
+        return stored;
     }
 
     static String sourceTag(VolumeRef volume) {
@@ -263,10 +276,12 @@ public final class VolumeBackup implements VolumeCopy {
 
     /** Starts to store files, and adds their future blobs to {@code contents}. */
     private void startCopies(List<Entry> files, Map<String, CompletableFuture<List<String>>> contents, Pace pace)
-            throws InterruptedException {
+            throws IOException, InterruptedException {
         List<Entry> small = new ArrayList<>();
         for (Entry entry : files) {
-            if (entry.getSize() > 0 && Workers.isSmall(entry.getSize())) {
+            if (entry.getSize() > 0
+                    && Workers.isSmall(entry.getSize())
+                    && storedPieces(entry, 0, entry.getSize()).isEmpty()) {
                 small.add(entry);
             } else {
                 contents.put(entry.getKey(), copy(entry, pace));
@@ -321,7 +336,7 @@ public final class VolumeBackup implements VolumeCopy {
                     key,
                     stored.thenCompose(blobs -> blobs.containsKey(key)
                             ? CompletableFuture.completedFuture(blobs.get(key))
-                            : workers.submitRest(() -> copy(key, 0, entry.getSize(), pace))));
+                            : workers.submitRest(() -> copy(entry, 0, entry.getSize(), Map.of(), pace))));
         }
     }
 
@@ -338,11 +353,10 @@ public final class VolumeBackup implements VolumeCopy {
         // Only the answer tells which files the call has read. The others are paid when they are copied singly.
         throttle(contents.values().stream().mapToInt(ByteString::size).sum(), pace);
         Map<String, List<String>> blobs = new HashMap<>();
-        for (String key : keys) {
-            ByteString content = contents.get(key);
+        for (Entry entry : batch) {
+            ByteString content = contents.get(entry.getKey());
             if (content != null) {
-
-                blobs.put(key, List.of(repository.save(BlobType.DATA, content.toByteArray(), content.size())));
+                blobs.put(entry.getKey(), List.of(savePiece(entry, 0, content.toByteArray())));
                 copiedBytes.addAndGet(content.size());
             }
         }
@@ -374,15 +388,41 @@ public final class VolumeBackup implements VolumeCopy {
     }
 
     /** Stores the content of a file. @return its blobs, later; null if the file cannot be read */
-    private CompletableFuture<List<String>> copy(Entry entry, Pace pace) throws InterruptedException {
+    private CompletableFuture<List<String>> copy(Entry entry, Pace pace) throws IOException, InterruptedException {
         CompletableFuture<List<String>> all = CompletableFuture.completedFuture(List.of());
         for (long offset = 0; offset < entry.getSize(); offset += RUN_BYTES) {
             long start = offset;
             long length = Math.min(RUN_BYTES, entry.getSize() - offset);
-            all = all.thenCombine(
-                    workers.submit(length, () -> copy(entry.getKey(), start, length, pace)), VolumeBackup::join);
+            Map<Long, String> stored = storedPieces(entry, start, length);
+            CompletableFuture<List<String>> run;
+            if ((long) stored.size() * pieceBytes(entry.getSize()) >= length) {
+                run = CompletableFuture.completedFuture(List.copyOf(stored.values()));
+                unchangedBytes.addAndGet(length);
+            } else {
+                run = workers.submit(length, () -> copy(entry, start, length, stored, pace));
+            }
+            all = all.thenCombine(run, VolumeBackup::join);
         }
         return all;
+    }
+
+    /** Returns the blobs that unfinished backups have stored of a range, and that the repository still has, in the order of their offsets. */
+    private Map<Long, String> storedPieces(Entry file, long start, long length) throws IOException {
+        Map<Long, String> stored = new TreeMap<>();
+        int pieceBytes = pieceBytes(file.getSize());
+        for (long offset = start; offset < start + length; offset += pieceBytes) {
+            Optional<String> blob = log.find(file, offset, Math.min(pieceBytes, start + length - offset));
+            if (blob.isPresent() && repository.contains(BlobType.DATA, blob.get())) {
+                stored.put(offset, blob.get());
+            }
+        }
+        return stored;
+    }
+
+    private String savePiece(Entry file, long offset, byte[] content) throws IOException {
+        String blob = repository.save(BlobType.DATA, content, content.length);
+        log.add(file, offset, content.length, blob);
+        return blob;
     }
 
     private static List<String> join(List<String> before, List<String> next) {
@@ -394,11 +434,13 @@ public final class VolumeBackup implements VolumeCopy {
         return joined;
     }
 
-    private List<String> copy(String key, long start, long length, Pace pace) throws IOException, InterruptedException {
-        return attempts.read(key, reader -> copy(reader, start, length, pace));
+    private List<String> copy(Entry file, long start, long length, Map<Long, String> stored, Pace pace)
+            throws IOException, InterruptedException {
+        return attempts.read(file.getKey(), reader -> copy(file, reader, start, length, stored, pace));
     }
 
-    private List<String> copy(EntryReader reader, long start, long length, Pace pace)
+    private List<String> copy(
+            Entry file, EntryReader reader, long start, long length, Map<Long, String> stored, Pace pace)
             throws IOException, InterruptedException {
         List<String> blobs = new ArrayList<>();
         int pieceBytes = pieceBytes(reader.entry().getSize());
@@ -406,6 +448,11 @@ public final class VolumeBackup implements VolumeCopy {
         String zeros = null;
         for (long offset = start; offset < start + length; offset += pieceBytes) {
             int piece = (int) Math.min(pieceBytes, start + length - offset);
+            if (stored.containsKey(offset)) {
+                blobs.add(stored.get(offset));
+                unchangedBytes.addAndGet(piece);
+                continue;
+            }
             if (piece == pieceBytes && ExtentLists.isHole(reader.entry().getExtentsList(), offset, piece)) {
                 zeros = zeros == null ? repository.save(BlobType.DATA, new byte[piece], piece) : zeros;
                 blobs.add(zeros);
@@ -415,7 +462,7 @@ public final class VolumeBackup implements VolumeCopy {
             throttle(piece, pace);
             ByteArrayOutputStream content = new ByteArrayOutputStream(piece);
             reader.transferTo(offset, piece, content);
-            blobs.add(repository.save(BlobType.DATA, content.toByteArray(), piece));
+            blobs.add(savePiece(file, offset, content.toByteArray()));
             copiedBytes.addAndGet(piece);
         }
         return blobs;

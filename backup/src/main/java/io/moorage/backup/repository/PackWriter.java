@@ -119,12 +119,15 @@ final class PackWriter {
         }
     }
 
-    /** Writes the packs that are not full, and their index. Call it when no other thread saves blobs. */
+    /** Writes the packs that are not full, and their index. Does not wait for full packs that other threads are writing. */
     synchronized void flush() throws IOException {
-        for (Pack pack : open.values()) {
-            addToIndex(write(pack));
+        for (BlobType type : BlobType.values()) {
+            // A pack can be finished only once, so it must not stay open if its upload fails.
+            Pack pack = open.remove(type);
+            if (pack != null) {
+                addToIndex(write(pack));
+            }
         }
-        open.clear();
         writeIndex();
     }
 }

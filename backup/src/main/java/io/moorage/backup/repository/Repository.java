@@ -33,6 +33,7 @@ import org.slf4j.LoggerFactory;
  *   index/      which blob is where
  *   snapshots/  one file for each backup, which names the blob with its top directory
  *   locks/      who uses the repository
+ *   progress/   what unfinished copies have done; restic ignores it
  * </pre>
  *
  * <p>A blob is named by the SHA-256 of its content, so that equal ones are stored once, and files are never changed. What a backup stored
@@ -180,7 +181,7 @@ public final class Repository implements Closeable {
         return writer.save(type, content, length);
     }
 
-    /** Writes the blobs that are still in memory. Call it when no other thread saves blobs. */
+    /** Writes the blobs that are still in memory. Does not wait for those that other threads are writing. */
     public void flush() throws IOException {
         writer.flush();
     }
@@ -282,6 +283,10 @@ public final class Repository implements Closeable {
     public synchronized void deleteBackup(StoredBackup backup) throws IOException {
         target.delete("snapshots/" + backup.id());
         backups.remove(backup);
+    }
+
+    public ProgressFiles progressFiles() {
+        return new ProgressFiles(files);
     }
 
     /** Starts to verify or prune the packs that the repository had when it was opened. */

@@ -155,7 +155,7 @@ record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
         return decode(name, target.read(name), type);
     }
 
-    private <T> Optional<T> decode(String name, Optional<byte[]> stored, Class<T> type) throws IOException {
+    <T> Optional<T> decode(String name, Optional<byte[]> stored, Class<T> type) throws IOException {
         Optional<byte[]> decrypted = stored.flatMap(file -> key.decrypt(file, 0, -1));
         if (decrypted.isEmpty()) {
             return Optional.empty();
@@ -173,10 +173,14 @@ record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
 
     /** Writes a JSON file, compressed if the version allows it, and returns its name within the directory. */
     String write(String directory, Object content) throws IOException {
-        byte[] json = JSON.writeValueAsBytes(content);
-        byte[] encrypted = key.encrypt(isVersion1 ? json : Bytes.concat(new byte[] {COMPRESSED}, Zstd.compress(json)));
+        byte[] encrypted = encode(content);
         String name = sha256(encrypted, encrypted.length);
         target.write(directory + "/" + name, encrypted);
         return name;
+    }
+
+    byte[] encode(Object content) throws IOException {
+        byte[] json = JSON.writeValueAsBytes(content);
+        return key.encrypt(isVersion1 ? json : Bytes.concat(new byte[] {COMPRESSED}, Zstd.compress(json)));
     }
 }

@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Copies one state of a volume to a repository. Every failure is retried; the operator ends the job at the deadline of the Backup.
  *
- * <p>An attempt begins at the first key, and uploads only what the repository lacks. The job's pin outlasts a failed attempt and a killed
- * mover, so the next attempt copies the same state. The pin is released when the job is done or cancelled.
+ * <p>An attempt lists the volume from the first key, but reads only what no earlier attempt has stored, be it of this Backup or of another.
+ * The job's pin outlasts a failed attempt and a killed mover, so the next attempt copies the same state. The pin is released when the job
+ * is done or cancelled.
  */
 @NullMarked
 public final class BackupJob extends RepositoryJob {

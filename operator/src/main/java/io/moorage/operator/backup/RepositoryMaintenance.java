@@ -36,7 +36,7 @@ final class RepositoryMaintenance {
 
     private static final String NOT_EXTENDED = "object locks, if the repository has any, were not extended: ";
 
-    /** Pruning discards what unfinished backups have uploaded, so it waits for them. But a full target needs it to let them finish. */
+    /** A maintenance keeps backups waiting, so unfinished ones go first. But a full target needs pruning to let them finish. */
     private static final int MAX_POSTPONED_DAYS = 7;
 
     /** @param previous when the previous maintenance began */

@@ -1,0 +1,221 @@
+package io.moorage.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.moorage.backup.repository.Repository;
+import io.moorage.backup.repository.Repository.Access;
+import io.moorage.backup.repository.StoredBackup;
+import io.moorage.client.CallOptions;
+import io.moorage.client.VolumeStore;
+import io.moorage.objectstore.TargetLocation;
+import io.moorage.protocol.Pace;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.Precondition;
+import io.moorage.testkit.OneNodeCluster;
+import io.moorage.testkit.TestFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Counts the bytes that a copy reads after an earlier one was stopped. */
+@NullMarked
+class ResumedCopyTest {
+    private static final CallOptions CALL = CallOptions.DEFAULT;
+    private static final String PASSWORD = "correct horse";
+    private static final int MIB = 1 << 20;
+
+    @RegisterExtension
+    static final OneNodeCluster CLUSTER = new OneNodeCluster();
+
+    @TempDir
+    Path directory;
+
+    private final Random random = new Random(69);
+    private final Map<String, byte[]> files = new TreeMap<>();
+    private final AtomicLong pacedBytes = new AtomicLong();
+    private final Instant start = Instant.now();
+
+    /** Copying a MiB takes 10 s. */
+    private final InstantSource clock = () -> start.plusSeconds(10 * pacedBytes.get() / MIB);
+
+    private Path root;
+    private VolumeStore volume;
+
+    @BeforeEach
+    void create() {
+        root = directory.resolve("repository");
+        volume = CLUSTER.newVolume();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {8, 20})
+    void killedBackupRepeatsOnlyTheLastIntervalOfALongFile(int doneMib) throws Exception {
+        put("long", 24 * MIB);
+        Path killed = directory.resolve("killed");
+        try (Repository repository = open(Access.APPEND);
+                VolumeBackup backup = new VolumeBackup(volume, repository, pin(), 1e9, clock)) {
+            assertThatThrownBy(() -> runSteps(backup, stopAfter((long) doneMib * MIB)))
+                    .hasMessage("stopped");
+            copyRepository(killed);
+        }
+        root = killed;
+        assertThat(finishBackup()).isEqualTo((24L - doneMib + 2) * MIB);
+    }
+
+    @Test
+    void backupOfSeveralAttemptsHasTheStateOfTheLast() throws Exception {
+        for (int i = 10; i < 40; i++) {
+            put("d/" + i, i % 2 == 0 ? 100 : 100_000);
+        }
+        put("long", 9 * MIB);
+        stopBeforeFinishing();
+        put("d/10", 100);
+        put("d/39", 100_000);
+        stopBeforeFinishing();
+        assertThat(pacedBytes).hasValue(100_100);
+        put("d/11", 100_000);
+        put("a", 7);
+        volume.delete("d/12", Precondition.getDefaultInstance(), CALL);
+        files.remove("d/12");
+        try (Repository repository = open(Access.INSPECT)) {
+            assertThat(repository.backups()).isEmpty();
+        }
+        Restic restic = new Restic(root, PASSWORD);
+        assertThat(restic.run("check", "--read-data")).contains("no errors were found");
+        assertThat(finishBackup()).isEqualTo(100_007);
+        assertThat(restic.run("check", "--read-data")).contains("no errors were found");
+    }
+
+    @Test
+    void pruningKeepsAnUnfinishedBackupUntilItExpires() throws Exception {
+        put("file", 3 * MIB);
+        stopBeforeFinishing();
+        prune(34);
+        stopBeforeFinishing();
+        assertThat(pacedBytes).hasValue(0);
+        prune(36);
+        assertThat(filesIn("progress")).isEmpty();
+        assertThat(filesIn("data")).isEmpty();
+        assertThat(finishBackup()).isEqualTo(3L * MIB);
+    }
+
+    @Test
+    void notesThatAreDamagedOrWhoseBlobsResticHasPrunedAreIgnored() throws Exception {
+        put("a", 100);
+        stopBeforeFinishing();
+        Files.write(filesIn("progress").get(0), new byte[100]);
+        put("b", 3 * MIB);
+        stopBeforeFinishing();
+        assertThat(pacedBytes).hasValue(3L * MIB + 100);
+        new Restic(root, PASSWORD).run("prune");
+        assertThat(finishBackup()).isEqualTo(3L * MIB + 100);
+    }
+
+    private void put(String key, int size) throws IOException {
+        byte[] content = new byte[size];
+        random.nextBytes(content);
+        TestFiles.put(volume, key, content, CALL);
+        files.put(key, content);
+    }
+
+    private long pin() {
+        return volume.history()
+                .createSnapshot("s" + random.nextInt(Integer.MAX_VALUE), CALL)
+                .pin()
+                .getVersion();
+    }
+
+    private Repository open(Access access) throws IOException {
+        return Repository.open(
+                new TargetLocation(root.toUri().toString(), Optional.empty(), Optional.empty(), Map.of()),
+                PASSWORD,
+                access);
+    }
+
+    private Pace stopAfter(long limit) {
+        pacedBytes.set(0);
+        return bytes -> {
+            if (pacedBytes.addAndGet(bytes) > limit) {
+                throw new IllegalStateException("stopped");
+            }
+        };
+    }
+
+    private static void runSteps(VolumeCopy copy, Pace pace) throws Exception {
+        boolean hasMore = true;
+        while (hasMore) {
+            hasMore = copy.step(pace);
+        }
+    }
+
+    private void stopBeforeFinishing() throws Exception {
+        try (Repository repository = open(Access.APPEND);
+                VolumeBackup backup = new VolumeBackup(volume, repository, pin(), 1e9, clock)) {
+            runSteps(backup, stopAfter(Long.MAX_VALUE));
+        }
+    }
+
+    /** Checks that the backup has the present files, and returns the bytes that it has read. */
+    private long finishBackup() throws Exception {
+        try (Repository repository = open(Access.APPEND)) {
+            VolumeBackup backup = new VolumeBackup(volume, repository, pin(), 1e9);
+            StoredBackup stored = backup.run(Instant.now(), "main", "kind: Volume\n", List.of());
+            assertThat(backup.doneBytes()).isEqualTo(backup.progress().bytes());
+            assertThat(filesIn("progress")).isEmpty();
+            VolumeStore restored = CLUSTER.newVolume();
+            new VolumeRestore(repository, stored).run(restored, "");
+            assertHasFiles(restored);
+            return backup.progress().copiedBytes();
+        }
+    }
+
+    private void assertHasFiles(VolumeStore restored) throws IOException {
+        assertThat(restored.list("", "", "", 1000, CALL).getEntriesList())
+                .map(Entry::getKey)
+                .containsExactlyElementsOf(files.keySet());
+        for (Map.Entry<String, byte[]> file : files.entrySet()) {
+            assertThat(TestFiles.get(restored, file.getKey(), CALL)).isEqualTo(file.getValue());
+        }
+    }
+
+    private void prune(int daysLater) throws IOException {
+        Instant now = start.plus(Duration.ofDays(daysLater));
+        try (Repository repository = open(Access.MAINTAIN)) {
+            new Maintenance(repository).run(Set.of(), now, now, 1);
+        }
+    }
+
+    private List<Path> filesIn(String name) throws IOException {
+        try (Stream<Path> paths = Files.walk(root)) {
+            return paths.filter(path -> path.startsWith(root.resolve(name)) && Files.isRegularFile(path))
+                    .toList();
+        }
+    }
+
+    private void copyRepository(Path copy) throws IOException {
+        for (Path file : filesIn("")) {
+            Path target = copy.resolve(root.relativize(file));
+            Files.createDirectories(target.getParent());
+            Files.copy(file, target);
+        }
+    }
+}
