@@ -49,6 +49,9 @@ final class EntryWriter {
     interface Listener {
         void written(Write write);
 
+        /** Precedes {@link #written} for a file that was too long for a batch. */
+        default void uploaded(Write write, Entry entry) throws IOException {}
+
         /** The content is missing or damaged in the repository. */
         void damaged(Write write);
 
@@ -158,7 +161,7 @@ final class EntryWriter {
         PacedBody body =
                 new PacedBody(content(repository, write.node), size, pace, doneBytes::addAndGet, System::nanoTime);
         try {
-            store.put(options(write), body, size, OPTIONS);
+            listener.uploaded(write, store.put(options(write), body, size, OPTIONS).getEntry());
             listener.written(write);
         } catch (RepositoryException e) {
             listener.damaged(write);

@@ -1,5 +1,7 @@
 package io.moorage.backup;
 
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import com.google.common.io.BaseEncoding;
 import com.google.protobuf.ByteString;
 import io.moorage.backup.EntryWriter.Write;
@@ -23,6 +25,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -37,6 +40,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>The backup is compared with the <i>base</i>, a snapshot of the volume. Each write and deletion has the precondition that the key
  * is still as in the base. So the snapshot has everything that the restore replaces, and a client's later write is never lost. An
  * interrupted restore continues by running again with the same base, and reports the same keys as if it had not been interrupted.
+ * A file without a SHA-256 must be read to be compared, so a {@link ProgressLog} notes the files that are known to be equal.
  *
  * <p>Deletions come last, and only if the backup is whole: a key that a damaged or incomplete backup lacks may have existed.
  * See docs/development/design/backups.md.
@@ -60,6 +64,7 @@ public final class InPlaceRestore implements VolumeCopy {
     private final Workers workers = new Workers();
     private final EntryWriter writer;
     private final ReadCheck readCheck;
+    private final ProgressLog log;
 
     /** Written hard links. Each has got the bytes of the other names of its file, which may be lost. */
     private final Queue<Write> unconfirmed = new ConcurrentLinkedQueue<>();
@@ -84,6 +89,7 @@ public final class InPlaceRestore implements VolumeCopy {
     InPlaceRestore(
             Repository repository, StoredBackup backup, VolumeStore store, Options options, long readBudgetBytes) {
         this.readCheck = new ReadCheck(store, options.prefix, readBudgetBytes);
+        this.log = new ProgressLog(repository, "restore " + VolumeBackup.sourceTag(store.volume()), InstantSource.system());
         this.repository = repository;
         this.backup = backup;
         this.store = store;
@@ -99,7 +105,7 @@ public final class InPlaceRestore implements VolumeCopy {
      * @throws MoorageException if the volume refuses writes, for example because it is full
      */
     public RestoreReport run() throws IOException, InterruptedException {
-        try (workers) {
+        try (this) {
             boolean hasMore = true;
             while (hasMore) {
                 hasMore = step(Pace.UNLIMITED);
@@ -111,11 +117,17 @@ public final class InPlaceRestore implements VolumeCopy {
     @Override
     public boolean step(Pace pace) throws IOException, InterruptedException {
         if (pass == null) {
+            log.load();
             pass = beginPass();
         }
-        if (isDeleting) {
-            return deleteNext();
+        boolean hasMore = isDeleting ? deleteNext() : writeOrBeginDeleting(pace);
+        if (!hasMore && !options.isDryRun) {
+            log.discard();
         }
+        return hasMore;
+    }
+
+    private boolean writeOrBeginDeleting(Pace pace) throws IOException, InterruptedException {
         if (writeNext(pace)) {
             return true;
         }
@@ -139,6 +151,7 @@ public final class InPlaceRestore implements VolumeCopy {
     @Override
     public void close() {
         workers.close();
+        log.stop();
     }
 
     private boolean isBackupWhole() {
@@ -185,9 +198,29 @@ public final class InPlaceRestore implements VolumeCopy {
                     : pass.present.take(next.key()).filter(entry -> former.isPresent() || !entry.getImplied());
             limit.count(next.node().size());
             boolean isListed = former.isPresent() && readCheck.isListed(next.key());
-            comparisons.add(workers.submit(next.node().size(), () -> compare(next, former, now, isListed, pace)));
+            boolean isNoted = now.isPresent() && isNoted(next.node(), now.get());
+            comparisons.add(workers.submit(next.node().size(), () -> compare(next, former, now, isListed, isNoted, pace)));
         }
         return comparisons;
+    }
+
+    /** Whether an earlier attempt has found or put the content of a saved file in this version of an entry. */
+    private boolean isNoted(TreeNode saved, Entry entry) throws IOException {
+        return log.find(entry, 0, entry.getSize())
+                .filter(hash -> saved.content() != null && hash.equals(contentHash(saved)))
+                .isPresent();
+    }
+
+    private void note(TreeNode saved, Entry entry) throws IOException {
+        if (!options.isDryRun) {
+            log.add(entry, 0, entry.getSize(), contentHash(saved));
+        }
+    }
+
+    private static String contentHash(TreeNode file) {
+        Hasher hasher = Hashing.sha256().newHasher();
+        file.content().forEach(hasher::putUnencodedChars);
+        return hasher.hash().toString();
     }
 
     /** Waits for the running comparisons, starts the writes that they ask for, and waits for the writes before these. */
@@ -203,18 +236,22 @@ public final class InPlaceRestore implements VolumeCopy {
         confirmLinks(pace);
     }
 
-    /** Returns the write that a key needs, or records why it needs none. */
+    /**
+     * Returns the write that a key needs, or records why it needs none.
+     *
+     * @param isNoted whether {@code now} is known to have the saved content
+     */
     private Optional<Write> compare(
-            KeyedNode saved, Optional<Entry> former, Optional<Entry> now, boolean isListed, Pace pace)
+            KeyedNode saved, Optional<Entry> former, Optional<Entry> now, boolean isListed, boolean isNoted, Pace pace)
             throws IOException {
         boolean isLost = isListed && !readCheck.isReadable(saved.key(), asOfBase, pace);
         Outcome change = former.isEmpty() ? Outcome.ADDED : Outcome.OVERWRITTEN;
         if (former.filter(entry -> entry.getLeaseId() != 0).isPresent()) {
             report.add(Outcome.SKIPPED, saved.key());
-        } else if (!isLost && former.isPresent() && isEqual(saved.node(), former.get(), asOfBase, pace)) {
+        } else if (!isLost && former.isPresent() && isEqual(saved.node(), former.get(), isNoted && !isChanged(former, now), asOfBase, pace)) {
             report.add(Outcome.UNCHANGED, saved.key());
         } else if (isChanged(former, now)) {
-            boolean isRestored = now.isPresent() && isEqual(saved.node(), now.get(), EntryWriter.OPTIONS, pace);
+            boolean isRestored = now.isPresent() && isEqual(saved.node(), now.get(), isNoted, EntryWriter.OPTIONS, pace);
             report.add(isRestored ? change : Outcome.SKIPPED, saved.key());
         } else if (options.isDryRun) {
             report.add(change, saved.key());
@@ -286,7 +323,7 @@ public final class InPlaceRestore implements VolumeCopy {
     }
 
     /** Compares all but the object lock: a retention that was extended or a hold that was lifted is no reason to write a file. */
-    private boolean isEqual(TreeNode node, Entry entry, CallOptions state, Pace pace) throws IOException {
+    private boolean isEqual(TreeNode node, Entry entry, boolean isNoted, CallOptions state, Pace pace) throws IOException {
         Entry saved = node.entry();
         if (node.size() != entry.getSize()
                 || !saved.getContentType().equals(entry.getContentType())
@@ -298,6 +335,7 @@ public final class InPlaceRestore implements VolumeCopy {
             return false;
         }
         boolean isSame = node.size() == 0
+                || isNoted
                 || isSameVolume && node.hasVersionOf(entry)
                 || saved.getDigestsList().stream()
                         .anyMatch(digest -> digest.getAlgorithm().equals("sha-256"));
@@ -328,6 +366,7 @@ public final class InPlaceRestore implements VolumeCopy {
                 }
                 offset += length;
             }
+            note(node, reader.entry());
             return true;
         } catch (MoorageException e) {
             FileAttempts.checkIsAboutFile(e, store, key, state);
@@ -344,6 +383,14 @@ public final class InPlaceRestore implements VolumeCopy {
                 unconfirmed.add(write);
             } else {
                 report.add(changeOf(write), write.key());
+            }
+        }
+
+        @Override
+        public void uploaded(Write write, Entry entry) throws IOException {
+            // A hard link gets the bytes of the other names of its file.
+            if (write.linkTag() == 0) {
+                note(write.node(), entry);
             }
         }
 

@@ -130,6 +130,37 @@ class ResumedCopyTest {
         assertThat(finishBackup()).isEqualTo(3L * MIB + 100);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {2, 6})
+    void restoreInPlaceDoesNotReadTheFilesThatAStoppedOneHasWrittenOrCompared(int count) throws Exception {
+        for (int i = 0; i < count; i++) {
+            put("equal-" + i, 70_000);
+            put("replaced-" + i, 70_000);
+        }
+        finishBackup();
+        for (int i = 0; i < count; i++) {
+            TestFiles.put(volume, "equal-" + i, files.get("equal-" + i), CALL);
+            TestFiles.put(volume, "replaced-" + i, new byte[1], CALL);
+        }
+        try (Repository repository = open(Access.READ)) {
+            try (InPlaceRestore stopped = restoreInPlace(repository)) {
+                assertThat(stopped.step(Pace.UNLIMITED)).as("deletions follow").isTrue();
+            }
+            TestFiles.put(volume, "replaced-0", new byte[70_000], CALL);
+            try (InPlaceRestore next = restoreInPlace(repository)) {
+                runSteps(next, stopAfter(Long.MAX_VALUE));
+            }
+        }
+        assertThat(pacedBytes).as("one file is compared, and written").hasValue(2 * 70_000);
+        assertHasFiles(volume);
+        assertThat(filesIn("progress")).isEmpty();
+    }
+
+    private InPlaceRestore restoreInPlace(Repository repository) {
+        return new InPlaceRestore(
+                repository, repository.backups().get(0), volume, new InPlaceRestore.Options("", true, false, pin()), 0);
+    }
+
     private void put(String key, int size) throws IOException {
         byte[] content = new byte[size];
         random.nextBytes(content);
