@@ -79,6 +79,13 @@ public final class InPlaceRestore implements VolumeCopy {
     private List<CompletableFuture<Optional<Write>>> comparing = List.of();
     private List<CompletableFuture<Void>> writing = List.of();
 
+    /** How a file of the volume compares with the saved one. A file that cannot be read is different. */
+    private enum Likeness {
+        DIFFERENT,
+        EQUAL,
+        EQUAL_BUT_UNREAD
+    }
+
     /** Reads the backup, the base and the present state side by side. */
     private record Pass(TreeReader saved, VolumeListing base, VolumeListing present) {}
 
@@ -246,12 +253,20 @@ public final class InPlaceRestore implements VolumeCopy {
             throws IOException {
         boolean isLost = isListed && !readCheck.isReadable(saved.key(), asOfBase, pace);
         Outcome change = former.isEmpty() ? Outcome.ADDED : Outcome.OVERWRITTEN;
-        if (former.filter(entry -> entry.getLeaseId() != 0).isPresent()) {
+        boolean hasLease = former.filter(entry -> entry.getLeaseId() != 0).isPresent();
+        Likeness likeness = hasLease || isLost || former.isEmpty()
+                ? Likeness.DIFFERENT
+                : likeness(saved.node(), former.get(), isNoted && !isChanged(former, now), asOfBase, pace);
+        if (hasLease) {
             report.add(Outcome.SKIPPED, saved.key());
-        } else if (!isLost && former.isPresent() && isEqual(saved.node(), former.get(), isNoted && !isChanged(former, now), asOfBase, pace)) {
+        } else if (likeness != Likeness.DIFFERENT) {
             report.add(Outcome.UNCHANGED, saved.key());
+            // A listed file was read above.
+            if (likeness == Likeness.EQUAL_BUT_UNREAD && !isListed) {
+                report.addUnread();
+            }
         } else if (isChanged(former, now)) {
-            boolean isRestored = now.isPresent() && isEqual(saved.node(), now.get(), isNoted, EntryWriter.OPTIONS, pace);
+            boolean isRestored = now.isPresent() && likeness(saved.node(), now.get(), isNoted, EntryWriter.OPTIONS, pace) != Likeness.DIFFERENT;
             report.add(isRestored ? change : Outcome.SKIPPED, saved.key());
         } else if (options.isDryRun) {
             report.add(change, saved.key());
@@ -280,7 +295,7 @@ public final class InPlaceRestore implements VolumeCopy {
             long tag = link.linkTag();
             Optional<Entry> now = store.stat(link.key(), EntryWriter.OPTIONS)
                     .filter(entry -> FileModes.linkTag(entry.getPosix()) == tag);
-            if (now.isPresent() && !readCheck.seemsReadable(now.get(), EntryWriter.OPTIONS, pace)) {
+            if (now.isPresent() && readCheck.check(now.get(), EntryWriter.OPTIONS, pace) == ReadCheck.Finding.UNREADABLE) {
                 again.add(new Write(link.key(), link.node(), unchangedSince(now), spareTag(tag)));
             } else {
                 report.add(changeOf(link), link.key());
@@ -323,7 +338,7 @@ public final class InPlaceRestore implements VolumeCopy {
     }
 
     /** Compares all but the object lock: a retention that was extended or a hold that was lifted is no reason to write a file. */
-    private boolean isEqual(TreeNode node, Entry entry, boolean isNoted, CallOptions state, Pace pace) throws IOException {
+    private Likeness likeness(TreeNode node, Entry entry, boolean isNoted, CallOptions state, Pace pace) throws IOException {
         Entry saved = node.entry();
         if (node.size() != entry.getSize()
                 || !saved.getContentType().equals(entry.getContentType())
@@ -332,14 +347,21 @@ public final class InPlaceRestore implements VolumeCopy {
                 || !hasSameFields(saved, entry)
                 || !List.of(node.linkTag(), spareTag(node.linkTag())).contains(FileModes.linkTag(entry.getPosix()))
                 || !saved.getDigestsList().equals(entry.getDigestsList())) {
-            return false;
+            return Likeness.DIFFERENT;
         }
         boolean isSame = node.size() == 0
                 || isNoted
                 || isSameVolume && node.hasVersionOf(entry)
                 || saved.getDigestsList().stream()
                         .anyMatch(digest -> digest.getAlgorithm().equals("sha-256"));
-        return isSame ? readCheck.seemsReadable(entry, state, pace) : hasContent(node, entry.getKey(), state, pace);
+        if (!isSame) {
+            return hasContent(node, entry.getKey(), state, pace) ? Likeness.EQUAL : Likeness.DIFFERENT;
+        }
+        return switch (readCheck.check(entry, state, pace)) {
+            case READABLE -> Likeness.EQUAL;
+            case NOT_READ -> Likeness.EQUAL_BUT_UNREAD;
+            case UNREADABLE -> Likeness.DIFFERENT;
+        };
     }
 
     /** Hashes a file of the volume in the pieces that a backup cuts, and compares with the ids of the blobs. Downloads nothing. */

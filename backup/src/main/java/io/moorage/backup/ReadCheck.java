@@ -28,6 +28,13 @@ final class ReadCheck {
     /** Opening a file costs about as much as reading this. */
     private static final long OPEN_BYTES = 64 << 10;
 
+    enum Finding {
+        READABLE,
+        UNREADABLE,
+        /** The file is longer than the rest of the budget. */
+        NOT_READ
+    }
+
     private final VolumeStore store;
     private final AtomicLong budgetBytes;
     private final NavigableSet<String> listed = new TreeSet<>(StoreLimits.KEY_ORDER);
@@ -54,12 +61,16 @@ final class ReadCheck {
         return listed.contains(key);
     }
 
-    /** Whether a file reads, as far as the budget lets this tell. For any thread. */
-    boolean seemsReadable(Entry file, CallOptions state, Pace pace) throws IOException {
+    /** Reads a file if the budget allows it. For any thread. */
+    Finding check(Entry file, CallOptions state, Pace pace) throws IOException {
+        if (file.getSize() == 0) {
+            return Finding.READABLE;
+        }
         long cost = Math.max(OPEN_BYTES, file.getSize());
-        boolean isAffordable =
-                file.getSize() > 0 && budgetBytes.getAndUpdate(left -> left < cost ? left : left - cost) >= cost;
-        return !isAffordable || isReadable(file.getKey(), state, pace);
+        if (budgetBytes.getAndUpdate(left -> left < cost ? left : left - cost) < cost) {
+            return Finding.NOT_READ;
+        }
+        return isReadable(file.getKey(), state, pace) ? Finding.READABLE : Finding.UNREADABLE;
     }
 
     /** Reads a whole file, also beyond a damaged extent: no write is deduplicated against one that the cluster knows of. For any thread. */

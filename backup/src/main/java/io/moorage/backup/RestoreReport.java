@@ -35,6 +35,8 @@ public final class RestoreReport {
 
     private final Map<Outcome, Tally> tallies = new EnumMap<>(Outcome.class);
 
+    private long unread;
+
     RestoreReport() {
         for (Outcome outcome : Outcome.values()) {
             tallies.put(outcome, new Tally());
@@ -49,6 +51,15 @@ public final class RestoreReport {
                 tally.keys.add(key);
             }
         }
+    }
+
+    synchronized void addUnread() {
+        unread++;
+    }
+
+    /** Returns how many of the unchanged files were not read, and so may have damage that the cluster has not found yet. */
+    public synchronized long unread() {
+        return unread;
     }
 
     public synchronized long count(Outcome outcome) {

@@ -132,6 +132,7 @@ class DamagedVolumeTest {
 
         RestoreReport report = restore(later, "ab", isKnown ? 0 : ReadCheck.BUDGET_BYTES);
         assertThat(report.keys(RestoreReport.Outcome.OVERWRITTEN)).containsExactly("ab");
+        assertThat(report.unread()).as("abc is read only within the budget").isEqualTo(isKnown ? 1 : 0);
         assertThat(TestFiles.get(volume, "ab", CALL)).isEqualTo(content("ab"));
     }
 

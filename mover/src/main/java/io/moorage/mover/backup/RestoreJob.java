@@ -199,6 +199,7 @@ public final class RestoreJob extends RepositoryJob {
                         .setOverwritten(tally(report, Outcome.OVERWRITTEN))
                         .setDeleted(tally(report, Outcome.DELETED))
                         .setUnchanged(tally(report, Outcome.UNCHANGED))
+                        .setUnreadFiles(report.unread())
                         .setSkipped(tally(report, Outcome.SKIPPED))
                         .setDamaged(tally(report, Outcome.DAMAGED))
                         .setLocked(tally(report, Outcome.LOCKED));

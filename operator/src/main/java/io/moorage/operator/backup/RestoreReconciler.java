@@ -216,6 +216,12 @@ public final class RestoreReconciler implements Reconciler<Restore> {
         if (omitsDeletions) {
             clauses.add("files that are not in the backup were kept, because it is not whole");
         }
+        if (outcome.getUnreadFiles() > 0) {
+            clauses.add(outcome.getUnreadFiles() + " of the unchanged files "
+                    + (outcome.getUnreadFiles() == 1 ? "was" : "were")
+                    + " not read; to find and replace damaged ones, run `moorage fsck "
+                    + spec.volumeRef().name() + "` and then restore again");
+        }
         boolean isComplete = locked.isEmpty()
                 && damaged.isEmpty()
                 && !omitsDeletions
