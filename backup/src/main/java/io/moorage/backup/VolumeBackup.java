@@ -62,8 +62,6 @@ public final class VolumeBackup implements VolumeCopy {
     public static final String ENTRIES = "entries";
     /** Tag: sum of the sizes of these entries. */
     public static final String BYTES = "bytes";
-    /** Tag: home group and id of the volume. Versions of entries can be compared only if they are the same. */
-    static final String SOURCE = "source";
 
     static final String RESOURCE_SUFFIX = ".yaml";
 
@@ -250,7 +248,12 @@ public final class VolumeBackup implements VolumeCopy {
     }
 
     static String sourceTag(VolumeRef volume) {
-        return SOURCE + "=" + volume.group() + "/" + volume.id();
+        return StoredBackup.SOURCE + "=" + source(volume);
+    }
+
+    /** Returns the value of the tag {@link StoredBackup#SOURCE} in the backups of a volume. */
+    public static String source(VolumeRef volume) {
+        return volume.group() + "/" + volume.id();
     }
 
     /** Returns the length of all blobs of a file but the last. */

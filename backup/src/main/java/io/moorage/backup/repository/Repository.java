@@ -108,6 +108,13 @@ public final class Repository implements Closeable {
     }
 
     static Repository open(Target target, String password, Access access) throws IOException {
+        return open(target, password, access, Optional.empty());
+    }
+
+    static Repository open(Target target, String password, Access access, Optional<String> source) throws IOException {
+        if (source.isPresent() && access == Access.MAINTAIN) {
+            throw new IllegalArgumentException("pruning must see all backups");
+        }
         Closeable opened = target;
         try {
             if (access == Access.EXTEND
@@ -126,7 +133,7 @@ public final class Repository implements Closeable {
                 repository.files.checkWritable();
             }
             repository.lock(access);
-            repository.readBackupsAndIndex();
+            repository.readBackupsAndIndex(source);
             return repository;
         } catch (IOException | RuntimeException e) {
             opened.close();
@@ -145,19 +152,24 @@ public final class Repository implements Closeable {
         }
     }
 
-    private void readBackupsAndIndex() throws IOException {
-        for (String name : target.list("snapshots")) {
-            String path = "snapshots/" + name;
-            files.read(path, StoredBackup.class)
-                    .filter(StoredBackup::isWellFormed)
-                    .ifPresentOrElse(backup -> backups.add(backup.withId(name)), () -> damagedFiles.add(path));
+    private void readBackupsAndIndex(Optional<String> source) throws IOException {
+        ParallelReads.forEach(
+                target.list("snapshots").stream()
+                        .filter(name -> source.isEmpty() || KnownSources.mayHaveSource(target, name, source.get()))
+                        .toList(),
+                name -> files.read("snapshots/" + name, StoredBackup.class).filter(StoredBackup::isWellFormed),
+                (name, content) -> content.ifPresentOrElse(
+                        backup -> backups.add(backup.withId(name)), () -> damagedFiles.add("snapshots/" + name)));
+        if (source.isPresent()) {
+            backups.forEach(backup -> KnownSources.remember(target, backup));
         }
-        for (String name : target.list("index")) {
-            String path = "index/" + name;
-            Optional<IndexFile> content = files.read(path, IndexFile.class).filter(IndexFile::isWellFormed);
-            content.ifPresent(file -> file.packs().forEach(pack -> index.put(pack.id(), pack.blobs())));
-            (content.isPresent() ? indexFiles : damagedFiles).add(path);
-        }
+        ParallelReads.forEach(
+                target.list("index").stream().map(name -> "index/" + name).toList(),
+                path -> files.read(path, IndexFile.class).filter(IndexFile::isWellFormed),
+                (path, content) -> {
+                    content.ifPresent(file -> file.packs().forEach(pack -> index.put(pack.id(), pack.blobs())));
+                    (content.isPresent() ? indexFiles : damagedFiles).add(path);
+                });
     }
 
     /** Describes the files of backups and of the index that could not be read and are ignored; empty if there are none. */

@@ -7,6 +7,7 @@ import io.moorage.protocol.config.UserText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -51,9 +52,14 @@ public final class SavedPassword {
 
     /** Opens a repository as {@link Repository#open} describes, with the first reading that fits. */
     public Repository open(TargetLocation location, Repository.Access access) throws IOException {
+        return open(location, access, Optional.empty());
+    }
+
+    /** @param source if present, {@link Repository#backups} may omit the backups with another tag {@link StoredBackup#SOURCE} */
+    public Repository open(TargetLocation location, Repository.Access access, Optional<String> source) throws IOException {
         for (int i = 0; ; i++) {
             try {
-                return Repository.open(location.open(), readings.get(i), access);
+                return Repository.open(location.open(), readings.get(i), access, source);
             } catch (WrongPasswordException e) {
                 if (i == readings.size() - 1) {
                     throw e;

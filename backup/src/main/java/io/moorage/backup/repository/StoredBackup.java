@@ -35,6 +35,9 @@ public record StoredBackup(
     /** Tag: version of the volume. */
     public static final String VERSION = "version";
 
+    /** Tag: home group and id of the volume. Versions of entries can be compared only if they are the same. */
+    public static final String SOURCE = "source";
+
     /** A group's time stands still after a clock was set back, so backups of different states may have the same time. */
     static final Comparator<StoredBackup> OLDEST_FIRST = Comparator.comparing(StoredBackup::at)
             .thenComparing(backup -> backup.tag(VERSION).map(Longs::tryParse).orElse(0L));

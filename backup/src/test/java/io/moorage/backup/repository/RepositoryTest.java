@@ -33,10 +33,12 @@ class RepositoryTest {
     private static final class MemoryTarget implements Target {
         final Map<String, byte[]> files = new ConcurrentHashMap<>();
         final AtomicInteger rangeReads = new AtomicInteger();
+        final AtomicInteger backupReads = new AtomicInteger();
         volatile ChangeHook hook = name -> {};
 
         @Override
         public Optional<byte[]> read(String name) {
+            backupReads.addAndGet(name.startsWith("snapshots/") ? 1 : 0);
             return Optional.ofNullable(files.get(name));
         }
 
@@ -124,6 +126,25 @@ class RepositoryTest {
             assertThat(repository.backups())
                     .extracting(backup -> backup.tag("version").orElseThrow())
                     .containsExactly("9", "10", "100");
+        }
+    }
+
+    @Test
+    void backupReadsTheBackupsOfOtherVolumesOnlyOnce() throws IOException {
+        for (int volumes : List.of(5, 50)) {
+            try (Repository repository = open(Access.APPEND)) {
+                for (int i = 0; i < volumes; i++) {
+                    List<String> tags = List.of("source=" + volumes + "/" + i);
+                    repository.saveBackup(new StoredBackup(
+                            null, "2026-12-24T18:00:00Z", save(repository, 1), List.of(), "", "", tags, ""));
+                }
+            }
+            Repository.open(target, "key", Access.APPEND, Optional.of(volumes + "/0")).close();
+            target.backupReads.set(0);
+            try (Repository repository = Repository.open(target, "key", Access.APPEND, Optional.of(volumes + "/1"))) {
+                assertThat(repository.backups()).flatMap(StoredBackup::tags).containsExactly("source=" + volumes + "/1");
+            }
+            assertThat(target.backupReads).hasValue(1);
         }
     }
 

@@ -17,6 +17,7 @@ import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.RepositoryLocation;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -101,7 +102,7 @@ public final class BackupJob extends RepositoryJob {
         BackupWork work = wanted.getBackup();
         VolumeStore store = cluster.client().store(AssignedCluster.volume(work.getVolume()));
         Repository repository =
-                open(work.getExpectsRepository() || hasOpened ? Repository.Access.EXTEND : Repository.Access.APPEND);
+                open(work.getExpectsRepository() || hasOpened ? Repository.Access.EXTEND : Repository.Access.APPEND, Optional.of(VolumeBackup.source(store.volume())));
         hasOpened = true;
         pin = work.getSnapshotVersion() == 0
                 ? new BackupPinLease(

@@ -11,6 +11,7 @@ import io.moorage.protocol.v1.JobSpec;
 import io.moorage.protocol.v1.JobStatus;
 import io.moorage.protocol.v1.RepositoryLocation;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,11 @@ abstract class RepositoryJob implements Job {
 
     /** Opens the repository of an attempt, until {@link #closeRepository}. */
     final Repository open(Repository.Access access) throws IOException {
+        return open(access, Optional.empty());
+    }
+
+    /** Opens the repository, perhaps without the backups of other sources than the given one. */
+    final Repository open(Repository.Access access, Optional<String> source) throws IOException {
         SavedPassword password =
                 new SavedPassword(location(spec.get()).getPassword().toByteArray());
         if (password.isEmpty()) {
@@ -60,7 +66,7 @@ abstract class RepositoryJob implements Job {
                     "the Secret that keySecretRef names has no password in its entry 'key'; add it");
         }
         repository =
-                password.open(cluster.stores().target(() -> location(spec.get()).getStore()), access);
+                password.open(cluster.stores().target(() -> location(spec.get()).getStore()), access, source);
         return repository;
     }
 
