@@ -1,6 +1,5 @@
 package io.moorage.backup.repository;
 
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HexFormat;
@@ -21,16 +20,18 @@ final class BlobIndex implements AutoCloseable {
     record Location(String pack, int offset, int length, int rawLength) {}
 
     /** A slot has the two halves of the id, then the fields of the location. Packs count from 1; 0 means not stored yet. */
-    private static final int SLOT_BYTES = 32;
+    private static final long SLOT_BYTES = 32;
 
     private static final int LOW = 8;
     private static final int PACK = 16;
     private static final int OFFSET = 20;
     private static final int LENGTH = 24;
     private static final int RAW_LENGTH = 28;
-    /** The largest power of two that a buffer can have: 22 million blobs. */
-    private static final int MAX_BYTES = 1 << 30;
 
+    /** So many blobs fit into a table of 1 GiB. */
+    static final int MAX_BLOBS = (1 << 25) / 3 * 2;
+
+    private final int maxBlobs;
     private IndexMemory table = new IndexMemory(1024 * SLOT_BYTES);
     /** Places of marked blobs. Valid until a blob is added. */
     private final BitSet marked = new BitSet();
@@ -40,17 +41,34 @@ final class BlobIndex implements AutoCloseable {
     private int size;
     private final List<String> packs = new ArrayList<>();
 
+    /**
+     * @param maxBlobs limits only {@link #add}. Backups that run at once do not see each other's blobs, and can pass the limit together.
+     *     Their repository must still open, to be restored and pruned
+     */
+    BlobIndex(int maxBlobs) {
+        this.maxBlobs = maxBlobs;
+    }
+
     /** Adds a blob that is being stored; returns false if it is known already. */
     synchronized boolean add(BlobType type, String blob) {
-        if (isUsed(table.bytes(), slot(type, blob))) {
+        if (size >= maxBlobs && !isUsed(table, slot(type, blob))) {
+            throw new IllegalStateException(
+                    "the repository has " + size + " blobs (small files, or pieces of large ones), and the limit is "
+                            + maxBlobs + "; keep fewer backups, or use another repository for some volumes");
+        }
+        return insert(type, blob);
+    }
+
+    private boolean insert(BlobType type, String blob) {
+        if (isUsed(table, slot(type, blob))) {
             return false;
         }
         // At most two thirds of the slots are used.
-        if (size >= table.bytes().capacity() / SLOT_BYTES / 3 * 2) {
+        if (size >= table.size() / SLOT_BYTES / 3 * 2) {
             grow();
         }
-        int start = SLOT_BYTES * slot(type, blob);
-        table.bytes().putLong(start, high(type, blob)).putLong(start + LOW, low(blob));
+        long start = SLOT_BYTES * slot(type, blob);
+        table.putLong(start, high(type, blob)).putLong(start + LOW, low(blob));
         size++;
         return true;
     }
@@ -59,9 +77,9 @@ final class BlobIndex implements AutoCloseable {
     synchronized void put(String pack, List<PackedBlob> blobs) {
         packs.add(pack);
         for (PackedBlob blob : blobs) {
-            add(blob.type(), blob.id());
-            int start = SLOT_BYTES * slot(blob.type(), blob.id());
-            table.bytes()
+            insert(blob.type(), blob.id());
+            long start = SLOT_BYTES * slot(blob.type(), blob.id());
+            table
                     .putInt(start + PACK, packs.size())
                     .putInt(start + OFFSET, blob.offset())
                     .putInt(start + LENGTH, blob.length())
@@ -75,21 +93,20 @@ final class BlobIndex implements AutoCloseable {
     }
 
     synchronized Optional<Location> find(BlobType type, String blob) {
-        ByteBuffer slots = table.bytes();
-        int start = SLOT_BYTES * slot(type, blob);
-        int pack = slots.getInt(start + PACK);
+        long start = SLOT_BYTES * slot(type, blob);
+        int pack = table.getInt(start + PACK);
         return pack > 0
                 ? Optional.of(new Location(
                         packs.get(pack - 1),
-                        slots.getInt(start + OFFSET),
-                        slots.getInt(start + LENGTH),
-                        slots.getInt(start + RAW_LENGTH)))
+                        table.getInt(start + OFFSET),
+                        table.getInt(start + LENGTH),
+                        table.getInt(start + RAW_LENGTH)))
                 : Optional.empty();
     }
 
     /** Forgets where a blob is, because it cannot be read there. */
     synchronized void forget(PackedBlob blob) {
-        table.bytes().putInt(SLOT_BYTES * slot(blob.type(), blob.id()) + PACK, 0);
+        table.putInt(SLOT_BYTES * slot(blob.type(), blob.id()) + PACK, 0);
     }
 
     /** Whether a blob is to be read from this pack; another one may have it too. */
@@ -108,7 +125,7 @@ final class BlobIndex implements AutoCloseable {
 
     /** Marks a blob, and returns whether it was not marked as a tree before. */
     synchronized boolean markTree(String blob) {
-        int slot = slot(isUsed(table.bytes(), slot(BlobType.TREE, blob)) ? BlobType.TREE : BlobType.DATA, blob);
+        int slot = slot(isUsed(table, slot(BlobType.TREE, blob)) ? BlobType.TREE : BlobType.DATA, blob);
         boolean isNew = !walked.get(slot);
         walked.set(slot);
         mark(blob);
@@ -125,11 +142,11 @@ final class BlobIndex implements AutoCloseable {
 
     /** Returns where the blob is in the table, or the free place that it would get. */
     private int slot(BlobType type, String blob) {
-        return slot(table.bytes(), high(type, blob), low(blob));
+        return slot(table, high(type, blob), low(blob));
     }
 
-    private static int slot(ByteBuffer slots, long high, long low) {
-        int mask = slots.capacity() / SLOT_BYTES - 1;
+    private static int slot(IndexMemory slots, long high, long low) {
+        int mask = (int) (slots.size() / SLOT_BYTES) - 1;
         int slot = (int) low & mask;
         while (isUsed(slots, slot)
                 && (slots.getLong(SLOT_BYTES * slot) != high || slots.getLong(SLOT_BYTES * slot + LOW) != low)) {
@@ -138,22 +155,19 @@ final class BlobIndex implements AutoCloseable {
         return slot;
     }
 
-    private static boolean isUsed(ByteBuffer slots, int slot) {
+    private static boolean isUsed(IndexMemory slots, int slot) {
         return slots.getLong(SLOT_BYTES * slot) != 0 || slots.getLong(SLOT_BYTES * slot + LOW) != 0;
     }
 
     private void grow() {
-        ByteBuffer old = table.bytes();
-        if (old.capacity() == MAX_BYTES) {
-            throw new IllegalStateException(
-                    "the repository has " + size + " blobs (small files, or pieces of large ones), which is"
-                            + " the limit; keep fewer backups, or use another repository for some volumes");
-        }
-        IndexMemory larger = new IndexMemory(2 * old.capacity());
-        for (int start = 0; start < old.capacity(); start += SLOT_BYTES) {
-            if (isUsed(old, start / SLOT_BYTES)) {
-                int slot = slot(larger.bytes(), old.getLong(start), old.getLong(start + LOW));
-                larger.bytes().put(SLOT_BYTES * slot, old, start, SLOT_BYTES);
+        IndexMemory larger = new IndexMemory(2 * table.size());
+        for (int slot = 0; slot < table.size() / SLOT_BYTES; slot++) {
+            if (isUsed(table, slot)) {
+                long from = SLOT_BYTES * slot;
+                long to = SLOT_BYTES * slot(larger, table.getLong(from), table.getLong(from + LOW));
+                for (int field = 0; field < SLOT_BYTES; field += Long.BYTES) {
+                    larger.putLong(to + field, table.getLong(from + field));
+                }
             }
         }
         table.close();

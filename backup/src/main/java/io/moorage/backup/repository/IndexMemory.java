@@ -20,7 +20,12 @@ final class IndexMemory implements AutoCloseable {
 
     private static final int ZEROS_BYTES = 1 << 20;
 
-    private ByteBuffer bytes;
+    /** The largest power of two that a buffer can have. */
+    private static final int SEGMENT_BYTES = 1 << 30;
+
+    private final long size;
+    private final int segmentShift;
+    private ByteBuffer[] segments;
     /** Null if the bytes are on the heap. */
     private RandomAccessFile file;
 
@@ -28,9 +33,25 @@ final class IndexMemory implements AutoCloseable {
      * @param size a power of two
      * @throws UncheckedIOException if the temporary directory has no room
      */
-    IndexMemory(int size) {
+    IndexMemory(long size) {
+        this(size, SEGMENT_BYTES);
+    }
+
+    IndexMemory(long size, int segmentBytes) {
+        int length = (int) Math.min(size, segmentBytes);
+        this.size = size;
+        this.segmentShift = Integer.numberOfTrailingZeros(length);
+        this.segments = new ByteBuffer[(int) (size / length)];
         try {
-            bytes = (size <= MAX_HEAP_BYTES ? ByteBuffer.allocate(size) : map(size)).order(ByteOrder.nativeOrder());
+            if (size > MAX_HEAP_BYTES) {
+                createFile();
+            }
+            for (int i = 0; i < segments.length; i++) {
+                segments[i] = file == null
+                        ? ByteBuffer.allocate(length)
+                        : file.getChannel().map(FileChannel.MapMode.READ_WRITE, (long) i * length, length);
+                segments[i].order(ByteOrder.nativeOrder());
+            }
         } catch (IOException e) {
             close();
             throw new UncheckedIOException(
@@ -40,7 +61,7 @@ final class IndexMemory implements AutoCloseable {
         }
     }
 
-    private ByteBuffer map(int size) throws IOException {
+    private void createFile() throws IOException {
         Path path = Files.createTempFile(Path.of(System.getProperty("java.io.tmpdir")), "moorage-index", null);
         try {
             file = new RandomAccessFile(path.toFile(), "rw");
@@ -50,24 +71,50 @@ final class IndexMemory implements AutoCloseable {
         }
         // With a sparse file, a full disk would raise SIGBUS at some later access.
         byte[] zeros = new byte[ZEROS_BYTES];
-        for (int written = 0; written < size; written += zeros.length) {
+        for (long written = 0; written < size; written += zeros.length) {
             file.write(zeros);
         }
-        return file.getChannel().map(FileChannel.MapMode.READ_WRITE, 0, size);
+    }
+
+    long size() {
+        return size;
+    }
+
+    /** Here and below, the position is a multiple of the value's length. */
+    long getLong(long position) {
+        return segment(position).getLong(within(position));
+    }
+
+    int getInt(long position) {
+        return segment(position).getInt(within(position));
+    }
+
+    IndexMemory putLong(long position, long value) {
+        segment(position).putLong(within(position), value);
+        return this;
+    }
+
+    IndexMemory putInt(long position, int value) {
+        segment(position).putInt(within(position), value);
+        return this;
+    }
+
+    private int within(long position) {
+        return (int) (position & ((1L << segmentShift) - 1));
     }
 
     /** @throws IllegalStateException after {@link #close}, which an interrupted worker may outlast */
-    ByteBuffer bytes() {
-        if (bytes == null) {
+    private ByteBuffer segment(long position) {
+        if (segments == null) {
             throw new IllegalStateException("the repository is closed");
         }
-        return bytes;
+        return segments[(int) (position >> segmentShift)];
     }
 
     /** Frees the file's blocks by truncating it, because only the garbage collector ends a mapping. */
     @Override
     public void close() {
-        bytes = null;
+        segments = null;
         try (RandomAccessFile open = file) {
             if (open != null) {
                 open.setLength(0);

@@ -73,9 +73,9 @@ public final class Repository implements Closeable {
 
     private final RepositoryFiles files;
     private final Target target;
-    private final BlobIndex index = new BlobIndex();
+    private final BlobIndex index = new BlobIndex(BlobIndex.MAX_BLOBS);
     /** The blobs that pruning has copied to new packs. */
-    private final BlobIndex repacked = new BlobIndex();
+    private final BlobIndex repacked = new BlobIndex(Integer.MAX_VALUE);
 
     private final PackWriter writer;
     /** Evicts the least recently used. Caffeine would prefer windows that were read often, which a restore has finished with. */

@@ -29,8 +29,30 @@ class BlobIndexTest {
     }
 
     @Test
+    void limitRefusesNewBlobsButNotStoredOnes() {
+        try (BlobIndex index = new BlobIndex(1000)) {
+            index.put("pack", IntStream.range(0, 3000).mapToObj(BlobIndexTest::blob).toList());
+            assertThat(index.find(blob(2999).id())).isPresent();
+            assertThat(index.add(BlobType.DATA, blob(0).id())).isFalse();
+            assertThatThrownBy(() -> index.add(BlobType.DATA, blob(3000).id()))
+                    .hasMessageContaining("the limit is 1000");
+        }
+    }
+
+    @Test
+    void memoryMayBeLongerThanOneBuffer() {
+        try (IndexMemory memory = new IndexMemory(16 << 20, 4 << 20)) {
+            for (long position = 0; position < memory.size(); position += Long.BYTES) {
+                memory.putLong(position, position);
+            }
+            assertThat(IntStream.range(0, 2 << 20).filter(i -> memory.getLong(8L * i) != 8L * i))
+                    .isEmpty();
+        }
+    }
+
+    @Test
     void largeIndexLeavesTheHeapAndKeepsAllLocations() {
-        BlobIndex index = new BlobIndex();
+        BlobIndex index = new BlobIndex(BlobIndex.MAX_BLOBS);
         try (index) {
             for (int pack = 0; pack < PACKS; pack++) {
                 List<PackedBlob> blobs = IntStream.range(pack * BLOBS_PER_PACK, (pack + 1) * BLOBS_PER_PACK)
