@@ -161,7 +161,8 @@ final class EntryWriter {
         PacedBody body =
                 new PacedBody(content(repository, write.node), size, pace, doneBytes::addAndGet, System::nanoTime);
         try {
-            listener.uploaded(write, store.put(options(write), body, size, OPTIONS).getEntry());
+            listener.uploaded(
+                    write, store.put(options(write), body, size, OPTIONS).getEntry());
             listener.written(write);
         } catch (RepositoryException e) {
             listener.damaged(write);

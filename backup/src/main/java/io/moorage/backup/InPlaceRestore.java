@@ -96,7 +96,8 @@ public final class InPlaceRestore implements VolumeCopy {
     InPlaceRestore(
             Repository repository, StoredBackup backup, VolumeStore store, Options options, long readBudgetBytes) {
         this.readCheck = new ReadCheck(store, options.prefix, readBudgetBytes);
-        this.log = new ProgressLog(repository, "restore " + VolumeBackup.sourceTag(store.volume()), InstantSource.system());
+        this.log = new ProgressLog(
+                repository, "restore " + VolumeBackup.sourceTag(store.volume()), InstantSource.system());
         this.repository = repository;
         this.backup = backup;
         this.store = store;
@@ -206,7 +207,8 @@ public final class InPlaceRestore implements VolumeCopy {
             limit.count(next.node().size());
             boolean isListed = former.isPresent() && readCheck.isListed(next.key());
             boolean isNoted = now.isPresent() && isNoted(next.node(), now.get());
-            comparisons.add(workers.submit(next.node().size(), () -> compare(next, former, now, isListed, isNoted, pace)));
+            comparisons.add(
+                    workers.submit(next.node().size(), () -> compare(next, former, now, isListed, isNoted, pace)));
         }
         return comparisons;
     }
@@ -266,7 +268,8 @@ public final class InPlaceRestore implements VolumeCopy {
                 report.addUnread();
             }
         } else if (isChanged(former, now)) {
-            boolean isRestored = now.isPresent() && likeness(saved.node(), now.get(), isNoted, EntryWriter.OPTIONS, pace) != Likeness.DIFFERENT;
+            boolean isRestored = now.isPresent()
+                    && likeness(saved.node(), now.get(), isNoted, EntryWriter.OPTIONS, pace) != Likeness.DIFFERENT;
             report.add(isRestored ? change : Outcome.SKIPPED, saved.key());
         } else if (options.isDryRun) {
             report.add(change, saved.key());
@@ -295,7 +298,8 @@ public final class InPlaceRestore implements VolumeCopy {
             long tag = link.linkTag();
             Optional<Entry> now = store.stat(link.key(), EntryWriter.OPTIONS)
                     .filter(entry -> FileModes.linkTag(entry.getPosix()) == tag);
-            if (now.isPresent() && readCheck.check(now.get(), EntryWriter.OPTIONS, pace) == ReadCheck.Finding.UNREADABLE) {
+            if (now.isPresent()
+                    && readCheck.check(now.get(), EntryWriter.OPTIONS, pace) == ReadCheck.Finding.UNREADABLE) {
                 again.add(new Write(link.key(), link.node(), unchangedSince(now), spareTag(tag)));
             } else {
                 report.add(changeOf(link), link.key());
@@ -338,7 +342,8 @@ public final class InPlaceRestore implements VolumeCopy {
     }
 
     /** Compares all but the object lock: a retention that was extended or a hold that was lifted is no reason to write a file. */
-    private Likeness likeness(TreeNode node, Entry entry, boolean isNoted, CallOptions state, Pace pace) throws IOException {
+    private Likeness likeness(TreeNode node, Entry entry, boolean isNoted, CallOptions state, Pace pace)
+            throws IOException {
         Entry saved = node.entry();
         if (node.size() != entry.getSize()
                 || !saved.getContentType().equals(entry.getContentType())

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.google.common.collect.Range;
 import com.google.common.primitives.UnsignedLong;
 import com.google.protobuf.ByteString;
@@ -59,7 +60,7 @@ record TreeNode(
         Long links,
         @JsonProperty("moorage_link") HardLink hardLink,
         @JsonProperty("extended_attributes") List<Attribute> attributes,
-        List<String> content,
+        @JsonDeserialize(as = BlobIds.class) List<String> content,
         String subtree,
         @JsonProperty("moorage_blob_digest") Boolean hasBlobDigest,
         @JsonProperty("moorage_name") String exactName,
@@ -273,7 +274,6 @@ record TreeNode(
         boolean hasFields = name != null
                 && type != null
                 && (!isDirectory() || Repository.isId(subtree))
-                && (content == null || content.stream().allMatch(Repository::isId))
                 && (!Boolean.TRUE.equals(hasBlobDigest) || content != null && !content.isEmpty())
                 && (attributes == null
                         || attributes.stream()

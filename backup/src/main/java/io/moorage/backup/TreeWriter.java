@@ -17,8 +17,9 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Writes entries, which come in byte order of their keys, as trees. A directory
- * is one blob, which must fit into memory. So one with more than 25,000 names is cut into portions, which restic shows as subdirectories.
- * The hashes of the names decide the boundaries: a file that is added changes one portion only, and the others are not stored again.
+ * is one blob, which must fit into memory. So one with more than 25,000 names or 250,000 pieces is cut into portions, which restic shows
+ * as subdirectories. The hashes of the names decide the boundaries: a file that is added changes one portion only, and the others are not
+ * stored again.
  *
  * <p>A directory can be written only when its files are copied. Closed directories therefore wait in a queue, so that the files of the
  * next ones are copied meanwhile. Only these and the directories of the present key are in memory. Not thread-safe.
@@ -29,6 +30,14 @@ final class TreeWriter {
     private static final int MIN_PORTION = 2000;
     private static final int MAX_PORTION = 16_000;
     private static final int PORTION_MASK = 1023;
+    private static final int MAX_UNCUT_PIECES = 250_000;
+    private static final int MIN_PORTION_PIECES = 20_000;
+    private static final int MAX_PORTION_PIECES = 100_000;
+    private static final int PIECES_PORTION_MASK = 15;
+    /** So many pieces count as a node in the queue of closed directories. */
+    private static final int PIECES_PER_NODE = 64;
+    /** A tree with more pieces is not held in memory as JSON. */
+    private static final int MAX_BUFFERED_PIECES = 50_000;
     /** Closed directories wait until they and their files are more than this. */
     private static final int MAX_WAITING_NODES = 1000;
 
@@ -40,7 +49,7 @@ final class TreeWriter {
     /** Directories that are not written yet. Each comes after its subdirectories. */
     private final Deque<Directory> closed = new ArrayDeque<>();
 
-    private int waitingNodes;
+    private long waitingNodes;
 
     private static final class Directory {
         private final String part;
@@ -50,11 +59,17 @@ final class TreeWriter {
         private final Deque<Integer> portionLengths = new ArrayDeque<>();
 
         private int nodesSinceBoundary;
+        private long pieces;
+        private long piecesSinceBoundary;
         private final List<TreeNode> portions = new ArrayList<>();
         private final CompletableFuture<TreeNode> written = new CompletableFuture<>();
 
         Directory(String part) {
             this.part = part;
+        }
+
+        long weight() {
+            return 1L + nodes.size() + pieces / PIECES_PER_NODE;
         }
     }
 
@@ -71,8 +86,15 @@ final class TreeWriter {
 
     /** Adds a file. @param node is named by the last part of the key, and may be completed later; null leaves the file out */
     void addFile(String key, CompletableFuture<TreeNode> node) throws IOException {
+        addFile(key, 0, node);
+    }
+
+    /** Adds a file that will have about so many blobs. */
+    void addFile(String key, long pieces, CompletableFuture<TreeNode> node) throws IOException {
         String[] parts = key.split("/", -1);
         enter(parts, parts.length - 1);
+        current().pieces += pieces;
+        current().piecesSinceBoundary += pieces;
         add(current(), parts[parts.length - 1], node);
     }
 
@@ -105,7 +127,7 @@ final class TreeWriter {
         while (open.size() > depth) {
             Directory done = open.remove(open.size() - 1);
             closed.add(done);
-            waitingNodes += 1 + done.nodes.size();
+            waitingNodes += done.weight();
             writeClosed(MAX_WAITING_NODES);
             add(current(), done.part, done.written);
         }
@@ -115,7 +137,7 @@ final class TreeWriter {
     private void writeClosed(int remainingNodes) throws IOException {
         while (waitingNodes > remainingNodes) {
             Directory oldest = closed.remove();
-            waitingNodes -= 1 + oldest.nodes.size();
+            waitingNodes -= oldest.weight();
             oldest.written.complete(TreeNode.directory(oldest.part, oldest.entry, write(oldest)));
         }
     }
@@ -123,11 +145,16 @@ final class TreeWriter {
     private void add(Directory directory, String part, CompletableFuture<TreeNode> node) throws IOException {
         directory.nodes.add(node);
         int size = ++directory.nodesSinceBoundary;
-        if (size >= MAX_PORTION || size >= MIN_PORTION && (part.hashCode() & PORTION_MASK) == 0) {
+        boolean hasManyPieces = directory.piecesSinceBoundary
+                >= ((part.hashCode() & PIECES_PORTION_MASK) == 0 ? MIN_PORTION_PIECES : MAX_PORTION_PIECES);
+        if (hasManyPieces || size >= MAX_PORTION || size >= MIN_PORTION && (part.hashCode() & PORTION_MASK) == 0) {
+            directory.piecesSinceBoundary = 0;
             directory.portionLengths.add(size);
             directory.nodesSinceBoundary = 0;
         }
-        boolean isCut = !directory.portions.isEmpty() || directory.nodes.size() > maxUncut;
+        boolean isCut = !directory.portions.isEmpty()
+                || directory.nodes.size() > maxUncut
+                || directory.pieces > MAX_UNCUT_PIECES && directory.nodes.size() > 1;
         while (isCut && !directory.portionLengths.isEmpty()) {
             writeClosed(0);
             endPortion(directory, directory.portionLengths.remove());
@@ -164,6 +191,12 @@ final class TreeWriter {
 
     /** @param nodes in the order of their names */
     private String save(List<TreeNode> nodes) throws IOException {
+        long pieces = nodes.stream()
+                .mapToLong(node -> node.content() == null ? 0 : node.content().size())
+                .sum();
+        if (pieces > MAX_BUFFERED_PIECES) {
+            return repository.save(BlobType.TREE, out -> JSON.writeValue(out, Map.of("nodes", nodes)));
+        }
         byte[] json = JSON.writeValueAsBytes(Map.of("nodes", nodes));
         return repository.save(BlobType.TREE, json, json.length);
     }

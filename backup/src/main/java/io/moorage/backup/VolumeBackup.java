@@ -317,6 +317,7 @@ public final class VolumeBackup implements VolumeCopy {
                 String name = key.substring(key.lastIndexOf('/') + 1);
                 trees.addFile(
                         key,
+                        entry.getSize() / pieceBytes(entry.getSize()),
                         contents.get(key)
                                 .thenApply(content ->
                                         content == null ? leaveOut(key) : TreeNode.file(name, entry, content)));
@@ -392,7 +393,7 @@ public final class VolumeBackup implements VolumeCopy {
 
     /** Stores the content of a file. @return its blobs, later; null if the file cannot be read */
     private CompletableFuture<List<String>> copy(Entry entry, Pace pace) throws IOException, InterruptedException {
-        CompletableFuture<List<String>> all = CompletableFuture.completedFuture(List.of());
+        CompletableFuture<List<String>> all = CompletableFuture.completedFuture(new BlobIds());
         for (long offset = 0; offset < entry.getSize(); offset += RUN_BYTES) {
             long start = offset;
             long length = Math.min(RUN_BYTES, entry.getSize() - offset);
@@ -432,9 +433,8 @@ public final class VolumeBackup implements VolumeCopy {
         if (before == null || next == null) {
             return null;
         }
-        List<String> joined = new ArrayList<>(before);
-        joined.addAll(next);
-        return joined;
+        before.addAll(next);
+        return before;
     }
 
     private List<String> copy(Entry file, long start, long length, Map<Long, String> stored, Pace pace)

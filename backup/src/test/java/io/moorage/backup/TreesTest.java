@@ -1,6 +1,7 @@
 package io.moorage.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.moorage.backup.repository.BlobType;
@@ -106,6 +107,29 @@ class TreesTest {
     }
 
     @Test
+    void directoryIsCutByItsPieces() throws IOException {
+        List<String> content = new BlobIds();
+        for (int i = 0; i < 30_000; i++) {
+            content.add("%064x".formatted(i));
+        }
+        for (int files : List.of(10, 20)) {
+            TreeWriter writer = new TreeWriter(repository);
+            for (int i = 0; i < files; i++) {
+                TreeNode file = TreeNode.file("f" + (10 + i), Entry.getDefaultInstance(), content);
+                writer.addFile("long/" + file.name(), content.size(), CompletableFuture.completedFuture(file));
+            }
+            TreeNode top = writer.finish("v");
+            repository.flush();
+            assertThat(read(top, "")).hasSize(files).isSorted();
+            for (String portion : portions(top)) {
+                List<TreeNode> nodes = TreeReader.nodes(repository, portion);
+                assertThat(nodes).hasSizeBetween(1, 4);
+                assertThat(nodes.get(0).content()).isEqualTo(content).endsWith("%064x".formatted(29_999));
+            }
+        }
+    }
+
+    @Test
     @Timeout(30)
     void laterDirectoriesDoNotWaitForAFileThatIsBeingCopied() throws IOException {
         TreeWriter writer = new TreeWriter(repository, 2000);
@@ -137,6 +161,17 @@ class TreesTest {
         assertThat(TreeReader.nodes(repository, tree))
                 .extracting(TreeNode::keyPart, TreeNode::uid)
                 .containsExactly(tuple("a", 4294967294L), tuple("100%", 0L));
+    }
+
+    @Test
+    void treeWithAnInvalidBlobIdIsRefused() throws IOException {
+        for (String id : List.of("null", "\"abc\"", "[]")) {
+            byte[] json = ("{\"nodes\":[{\"name\":\"a\",\"type\":\"file\",\"content\":[" + id + "]}]}")
+                    .getBytes(StandardCharsets.UTF_8);
+            String tree = repository.save(BlobType.TREE, json, json.length);
+            repository.flush();
+            assertThatThrownBy(() -> TreeReader.nodes(repository, tree)).hasMessageContaining("no valid list");
+        }
     }
 
     private List<String> portions(TreeNode top) throws IOException {

@@ -79,8 +79,7 @@ final class BlobIndex implements AutoCloseable {
         for (PackedBlob blob : blobs) {
             insert(blob.type(), blob.id());
             long start = SLOT_BYTES * slot(blob.type(), blob.id());
-            table
-                    .putInt(start + PACK, packs.size())
+            table.putInt(start + PACK, packs.size())
                     .putInt(start + OFFSET, blob.offset())
                     .putInt(start + LENGTH, blob.length())
                     .putInt(start + RAW_LENGTH, blob.rawLength());

@@ -14,6 +14,9 @@ final class Pack {
 
     private static final int COMPRESSED = 2;
 
+    /** Left free behind a long blob, so that the list of blobs does not double the buffer. */
+    private static final int HEADER_ROOM = 256 << 10;
+
     private final BlobType type;
     private final List<PackedBlob> blobs = new ArrayList<>();
     private byte[] content = new byte[1 << 20];
@@ -36,7 +39,7 @@ final class Pack {
 
     private void append(byte[] bytes) {
         if (length + bytes.length > content.length) {
-            content = Arrays.copyOf(content, Math.max(2 * content.length, length + bytes.length));
+            content = Arrays.copyOf(content, Math.max(2 * content.length, length + bytes.length + HEADER_ROOM));
         }
         System.arraycopy(bytes, 0, content, length, bytes.length);
         length += bytes.length;

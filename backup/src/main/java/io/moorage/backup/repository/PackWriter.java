@@ -2,7 +2,13 @@ package io.moorage.backup.repository;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdOutputStream;
+import com.google.common.hash.Hashing;
+import com.google.common.hash.HashingOutputStream;
+import com.google.common.io.CountingOutputStream;
+import com.google.protobuf.ByteString;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -69,11 +75,35 @@ final class PackWriter {
         byte[] exact = length == content.length ? content : Arrays.copyOf(content, length);
         byte[] compressed = Zstd.compress(exact, COMPRESSION_LEVEL);
         boolean isSmaller = compressed.length < length;
-        byte[] encrypted = files.key().encrypt(isSmaller ? compressed : exact);
+        add(type, id, files.key().encrypt(isSmaller ? compressed : exact), isSmaller ? length : 0);
+        return id;
+    }
+
+    /** Stores a blob that is written twice: to be hashed, and to be compressed. @return its id */
+    String save(BlobType type, Repository.Content content) throws IOException {
+        CountingOutputStream counted = new CountingOutputStream(OutputStream.nullOutputStream());
+        HashingOutputStream hashed = new HashingOutputStream(Hashing.sha256(), counted);
+        content.writeTo(hashed);
+        String id = hashed.hash().toString();
+        if (index.add(type, id)) {
+            add(type, id, files.key().encrypt(compress(content)), Math.toIntExact(counted.getCount()));
+        }
+        return id;
+    }
+
+    private static byte[] compress(Repository.Content content) throws IOException {
+        ByteString.Output compressed = ByteString.newOutput();
+        try (OutputStream out = new ZstdOutputStream(compressed, COMPRESSION_LEVEL)) {
+            content.writeTo(out);
+        }
+        return compressed.toByteString().toByteArray();
+    }
+
+    private void add(BlobType type, String id, byte[] encrypted, int rawLength) throws IOException {
         Pack full = null;
         synchronized (this) {
             Pack pack = open.computeIfAbsent(type, Pack::new);
-            pack.add(id, encrypted, isSmaller ? length : 0);
+            pack.add(id, encrypted, rawLength);
             if (pack.isFull()) {
                 // Waits within the monitor, so that no thread fills another pack meanwhile.
                 uploads.acquireUninterruptibly();
@@ -90,7 +120,6 @@ final class PackWriter {
             }
             addToIndex(written);
         }
-        return id;
     }
 
     private IndexedPack write(Pack pack) throws IOException {

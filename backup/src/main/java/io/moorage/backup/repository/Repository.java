@@ -5,6 +5,7 @@ import com.github.luben.zstd.ZstdException;
 import com.github.luben.zstd.ZstdInputStream;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import com.google.common.io.ByteStreams;
 import io.moorage.backup.repository.PackWriter.IndexFile;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.objectstore.Target;
@@ -13,6 +14,7 @@ import java.io.ByteArrayInputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -66,6 +68,11 @@ public final class Repository implements Closeable {
         EXTEND,
         /** Takes the exclusive lock that deleting needs. */
         MAINTAIN
+    }
+
+    /** Writes the content of a blob, each time the same. It may close the stream. */
+    public interface Content {
+        void writeTo(OutputStream out) throws IOException;
     }
 
     /** A part of a pack. @param number of the window */
@@ -193,6 +200,11 @@ public final class Repository implements Closeable {
         return writer.save(type, content, length);
     }
 
+    /** Stores a long blob, of which only the compressed form is ever in memory. @return its id */
+    public String save(BlobType type, Content content) throws IOException {
+        return writer.save(type, content);
+    }
+
     /** Writes the blobs that are still in memory. Does not wait for those that other threads are writing. */
     public void flush() throws IOException {
         writer.flush();
@@ -242,8 +254,16 @@ public final class Repository implements Closeable {
             if (rawLength <= TRUSTED_RAW_BYTES) {
                 return Zstd.decompress(stored, rawLength);
             }
+            // The first pass confirms the length. A buffer that grows would need twice the memory.
             try (InputStream in = new ZstdInputStream(new ByteArrayInputStream(stored))) {
-                return in.readNBytes(rawLength);
+                if (ByteStreams.exhaust(ByteStreams.limit(in, rawLength)) < rawLength) {
+                    return null;
+                }
+            }
+            try (InputStream in = new ZstdInputStream(new ByteArrayInputStream(stored))) {
+                byte[] content = new byte[rawLength];
+                ByteStreams.readFully(in, content);
+                return content;
             }
         } catch (IOException | ZstdException e) {
             return null;

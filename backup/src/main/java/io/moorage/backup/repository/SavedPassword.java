@@ -56,7 +56,8 @@ public final class SavedPassword {
     }
 
     /** @param source if present, {@link Repository#backups} may omit the backups with another tag {@link StoredBackup#SOURCE} */
-    public Repository open(TargetLocation location, Repository.Access access, Optional<String> source) throws IOException {
+    public Repository open(TargetLocation location, Repository.Access access, Optional<String> source)
+            throws IOException {
         for (int i = 0; ; i++) {
             try {
                 return Repository.open(location.open(), readings.get(i), access, source);

@@ -31,7 +31,9 @@ class BlobIndexTest {
     @Test
     void limitRefusesNewBlobsButNotStoredOnes() {
         try (BlobIndex index = new BlobIndex(1000)) {
-            index.put("pack", IntStream.range(0, 3000).mapToObj(BlobIndexTest::blob).toList());
+            index.put(
+                    "pack",
+                    IntStream.range(0, 3000).mapToObj(BlobIndexTest::blob).toList());
             assertThat(index.find(blob(2999).id())).isPresent();
             assertThat(index.add(BlobType.DATA, blob(0).id())).isFalse();
             assertThatThrownBy(() -> index.add(BlobType.DATA, blob(3000).id()))

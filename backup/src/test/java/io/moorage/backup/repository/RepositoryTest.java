@@ -139,10 +139,13 @@ class RepositoryTest {
                             null, "2026-12-24T18:00:00Z", save(repository, 1), List.of(), "", "", tags, ""));
                 }
             }
-            Repository.open(target, "key", Access.APPEND, Optional.of(volumes + "/0")).close();
+            Repository.open(target, "key", Access.APPEND, Optional.of(volumes + "/0"))
+                    .close();
             target.backupReads.set(0);
             try (Repository repository = Repository.open(target, "key", Access.APPEND, Optional.of(volumes + "/1"))) {
-                assertThat(repository.backups()).flatMap(StoredBackup::tags).containsExactly("source=" + volumes + "/1");
+                assertThat(repository.backups())
+                        .flatMap(StoredBackup::tags)
+                        .containsExactly("source=" + volumes + "/1");
             }
             assertThat(target.backupReads).hasValue(1);
         }

@@ -101,8 +101,9 @@ public final class BackupJob extends RepositoryJob {
     private void begin(JobSpec wanted) throws IOException {
         BackupWork work = wanted.getBackup();
         VolumeStore store = cluster.client().store(AssignedCluster.volume(work.getVolume()));
-        Repository repository =
-                open(work.getExpectsRepository() || hasOpened ? Repository.Access.EXTEND : Repository.Access.APPEND, Optional.of(VolumeBackup.source(store.volume())));
+        Repository repository = open(
+                work.getExpectsRepository() || hasOpened ? Repository.Access.EXTEND : Repository.Access.APPEND,
+                Optional.of(VolumeBackup.source(store.volume())));
         hasOpened = true;
         pin = work.getSnapshotVersion() == 0
                 ? new BackupPinLease(
