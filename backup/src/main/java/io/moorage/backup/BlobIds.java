@@ -20,7 +20,6 @@ final class BlobIds extends AbstractList<String> {
     private final List<byte[]> chunks = new ArrayList<>();
     private final List<String> tail = new ArrayList<>(1);
 
-    /** @throws IllegalArgumentException if the text is no id */
     @Override
     public boolean add(String id) {
         if (!Repository.isId(id)) {

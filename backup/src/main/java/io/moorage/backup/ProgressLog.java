@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 final class ProgressLog {
-    static final Duration INTERVAL = Duration.ofSeconds(30);
+    private static final Duration INTERVAL = Duration.ofSeconds(30);
 
     private static final Logger LOG = LoggerFactory.getLogger(ProgressLog.class);
 
@@ -72,7 +72,7 @@ final class ProgressLog {
     @GuardedBy("this")
     private Instant flushedAt;
 
-    /** @param task the same for all attempts that can use each other's notes; it must identify the volume */
+    /** Creates a log. The task must identify the volume, and be the same for all attempts that can use each other's notes. */
     ProgressLog(Repository repository, String task, InstantSource clock) {
         this.repository = repository;
         this.files = repository.progressFiles();

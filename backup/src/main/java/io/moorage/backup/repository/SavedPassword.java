@@ -55,7 +55,7 @@ public final class SavedPassword {
         return open(location, access, Optional.empty());
     }
 
-    /** @param source if present, {@link Repository#backups} may omit the backups with another tag {@link StoredBackup#SOURCE} */
+    /** Opens a repository. If a source is given, {@link Repository#backups} may omit those with another tag {@link StoredBackup#SOURCE}. */
     public Repository open(TargetLocation location, Repository.Access access, Optional<String> source)
             throws IOException {
         for (int i = 0; ; i++) {
