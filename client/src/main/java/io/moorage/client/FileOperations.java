@@ -1,5 +1,6 @@
 package io.moorage.client;
 
+import com.google.protobuf.ByteString;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.ListResponse;
@@ -48,7 +49,16 @@ public interface FileOperations {
     EntryChange delete(String key, Precondition precondition, CallOptions call);
 
     /** Deletes up to {@code limit} (1 to 10,000) entries below a prefix, which ends with "/" or is empty. */
-    TreeChange deleteTree(String prefix, int limit, CallOptions call);
+    default TreeChange deleteTree(String prefix, int limit, CallOptions call) {
+        return deleteTree(prefix, ByteString.EMPTY, limit, call);
+    }
+
+    /**
+     * Deletes the next page without stepping over the keys that earlier pages have deleted.
+     *
+     * @param startAfter {@link TreeChange#getNextStartAfter} of the previous page; empty for the first
+     */
+    TreeChange deleteTree(String prefix, ByteString startAfter, int limit, CallOptions call);
 
     /** Renames a file, or a directory if both keys end with "/", atomically. The result counts the moved entries. */
     TreeChange rename(String from, String to, Precondition source, Precondition target, CallOptions call);

@@ -346,8 +346,11 @@ record GroupVolumeStore(
     }
 
     @Override
-    public TreeChange deleteTree(String prefix, int limit, CallOptions call) {
-        DeleteTree.Builder delete = DeleteTree.newBuilder().setPrefix(prefix).setLimit(limit);
+    public TreeChange deleteTree(String prefix, ByteString startAfter, int limit, CallOptions call) {
+        DeleteTree.Builder delete = DeleteTree.newBuilder()
+                .setPrefix(prefix)
+                .setStartAfter(startAfter)
+                .setLimit(limit);
         return submit(Command.newBuilder().setDeleteTree(delete), call).getTree();
     }
 

@@ -13,6 +13,7 @@ import io.moorage.protocol.v1.SetReplication;
 import io.moorage.protocol.v1.SiteRole;
 import io.moorage.protocol.v1.StandbyRequest;
 import io.moorage.protocol.v1.StandbyResponse;
+import io.moorage.protocol.v1.TreeChange;
 import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
 import java.io.InputStream;
@@ -136,9 +137,9 @@ public final class VolumeReplication {
     }
 
     void deleteAll(String prefix, CallOptions fenced) {
-        boolean more = true;
-        while (more) {
-            more = store.hidden().deleteTree(prefix, KEYS_PER_COMMAND, fenced).getMore();
-        }
+        TreeChange page = TreeChange.getDefaultInstance();
+        do {
+            page = store.hidden().deleteTree(prefix, page.getNextStartAfter(), KEYS_PER_COMMAND, fenced);
+        } while (page.getMore());
     }
 }

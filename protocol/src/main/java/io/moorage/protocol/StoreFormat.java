@@ -92,6 +92,9 @@ public final class StoreFormat {
     /** Open files without a name count for the quota of entries. */
     public static final int UNNAMED_QUOTA = 16;
 
+    /** A page of a recursive delete continues after the previous one. */
+    public static final int DELETE_CURSOR = 16;
+
     /** The newest format that this build supports. */
     public static final int NEWEST = 16;
 

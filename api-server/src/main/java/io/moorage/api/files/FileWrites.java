@@ -244,10 +244,10 @@ public final class FileWrites {
         exchange.audit().addOption("recursive");
         long deleted = 0;
         long step = 0;
-        TreeChange page;
+        TreeChange page = TreeChange.getDefaultInstance();
         do {
             try {
-                page = store.deleteTree(path.key(), DELETE_PAGE, call.atStep(step++));
+                page = store.deleteTree(path.key(), page.getNextStartAfter(), DELETE_PAGE, call.atStep(step++));
             } catch (MoorageException e) {
                 if (deleted == 0) {
                     throw e;

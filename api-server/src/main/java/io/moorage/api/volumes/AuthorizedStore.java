@@ -1,5 +1,6 @@
 package io.moorage.api.volumes;
 
+import com.google.protobuf.ByteString;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
@@ -148,8 +149,9 @@ final class AuthorizedStore implements FileOperations {
     }
 
     @Override
-    public TreeChange deleteTree(String prefix, int limit, CallOptions call) {
-        return hidingNames(prefix, () -> allowedBelow(Permission.DELETE, prefix).deleteTree(prefix, limit, call));
+    public TreeChange deleteTree(String prefix, ByteString startAfter, int limit, CallOptions call) {
+        return hidingNames(
+                prefix, () -> allowedBelow(Permission.DELETE, prefix).deleteTree(prefix, startAfter, limit, call));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.moorage.node.store;
 
+import com.google.protobuf.ByteString;
 import io.moorage.node.store.ChangeFeedWriter.Cause;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
@@ -304,7 +305,12 @@ final class TreeOperations {
         byte[] prefixKey = prefix.isEmpty() ? new byte[0] : KeyRules.directory(prefix, context.hidden);
         // Directories that an earlier page has left implied go with their last key. They must not fill this page.
         int limit = delete.getLimit() + (volume.tree == null ? 0 : MAX_DEPTH);
-        List<KeyedEntry> found = below(volume, prefixKey, limit, 0);
+        boolean hasCursor = context.format() >= StoreFormat.DELETE_CURSOR;
+        List<KeyedEntry> found = hasCursor ? after(volume, prefixKey, delete.getStartAfter(), limit) : List.of();
+        if (found.size() <= limit) {
+            // The last page begins at the prefix, so that it also finds the keys that were written behind the cursor.
+            found = below(volume, prefixKey, limit, 0);
+        }
         List<KeyedEntry> due = volume.tree == null
                 ? found
                 : found.stream().filter(each -> !each.entry.getImplied()).toList();
@@ -316,7 +322,23 @@ final class TreeOperations {
         List<KeyedEntry> doomed = due.subList(0, count);
         doomed.forEach(each -> entries.checkReplaceable(volume, each.key, Keys.text(each.key), each.entry));
         doomed.forEach(each -> entries.replace(volume, each.key, each.entry, null, Cause.DELETED));
-        return TreeChange.newBuilder().setEntries(doomed.size()).setMore(more).build();
+        TreeChange.Builder change =
+                TreeChange.newBuilder().setEntries(doomed.size()).setMore(more);
+        if (hasCursor && more && count > 0) {
+            change.setNextStartAfter(ByteString.copyFrom(doomed.get(count - 1).key));
+        }
+        return change.build();
+    }
+
+    /** Like {@link #below}, for the entries after a key. Returns none if the key is not below the prefix. */
+    private List<KeyedEntry> after(VolumeState volume, byte[] prefix, ByteString key, int limit) {
+        byte[] record = Keys.entry(volume.id, key.toByteArray());
+        if (key.isEmpty()
+                || !key.startsWith(ByteString.copyFrom(prefix))
+                || Arrays.compareUnsigned(record, firstRecord(volume, prefix)) < 0) {
+            return List.of();
+        }
+        return below(volume, prefix, Arrays.copyOf(record, record.length + 1), limit, 0);
     }
 
     private static boolean isTree(String from, String to) {
@@ -379,8 +401,15 @@ final class TreeOperations {
 
     /** Returns the entries whose keys start with a prefix: up to one more than the limit, so that callers see an excess. */
     private List<KeyedEntry> below(VolumeState volume, byte[] prefix, int limit, long asOf) {
+        return below(volume, prefix, firstRecord(volume, prefix), limit, asOf);
+    }
+
+    private static byte[] firstRecord(VolumeState volume, byte[] prefix) {
+        return prefix.length == 0 ? Keys.visibleFrom(volume.id) : Keys.entry(volume.id, prefix);
+    }
+
+    private List<KeyedEntry> below(VolumeState volume, byte[] prefix, byte[] from, int limit, long asOf) {
         byte[] start = Keys.entry(volume.id, prefix);
-        byte[] from = prefix.length == 0 ? Keys.visibleFrom(volume.id) : start;
         List<KeyedEntry> found = new ArrayList<>();
         try (EntryCursor cursor = new EntryCursor(context.boundedReader(volume), asOf, StoreLimits.MAX_TREE_ENTRIES)) {
             Optional<EntryCursor.Step> step = cursor.seek(from, Keys.after(start));
