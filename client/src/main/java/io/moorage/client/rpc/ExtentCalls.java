@@ -124,6 +124,23 @@ public final class ExtentCalls {
         return onLeader(group, stub -> stub.listReleases(request)).getReleasesList();
     }
 
+    /**
+     * Returns the oldest releases that a group has for one data group or cold store.
+     *
+     * @param resumeAt {@link PendingRelease#getResumeAt} of the last release that was applied, or empty
+     */
+    public List<PendingRelease> releases(GroupId group, ByteString place, ByteString resumeAt) {
+        ListReleasesRequest request = ListReleasesRequest.newBuilder()
+                .setGroupId(group.toBytes())
+                .setPlace(place)
+                .setResumeAt(resumeAt)
+                .build();
+        // A node of a former release lists all places.
+        return onLeader(group, stub -> stub.listReleases(request)).getReleasesList().stream()
+                .filter(release -> release.getGroupId().equals(place))
+                .toList();
+    }
+
     /** Returns the volumes of other groups for which a group stores extents. */
     public List<ExtentOwner> owners(GroupId group) {
         ListOwnersRequest request =

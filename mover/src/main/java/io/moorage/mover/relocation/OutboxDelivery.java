@@ -50,6 +50,9 @@ public final class OutboxDelivery {
     /** What is left of the releases that were listed last. The final step confirms them. */
     private final Deque<ReleaseStep> steps = new ArrayDeque<>();
 
+    /** Not empty while only a part of the releases of one log entry is delivered. They can only be confirmed together. */
+    private ByteString resumeAt = ByteString.EMPTY;
+
     /** Releases up to this version are older than {@link #seenAt}. */
     private long seenVersion;
 
@@ -79,10 +82,9 @@ public final class OutboxDelivery {
     }
 
     private Delivery plan(Supplier<ClusterSnapshot> cluster, Instant now) {
-        List<PendingRelease> pending = client.extents().releases(home).stream()
-                .filter(release -> release.getGroupId().equals(place))
-                .toList();
+        List<PendingRelease> pending = client.extents().releases(home, place, resumeAt);
         if (pending.isEmpty()) {
+            resumeAt = ByteString.EMPTY;
             return Delivery.EMPTY;
         }
         Place target = new Places(client, cluster.get()).of(place);
@@ -97,13 +99,15 @@ public final class OutboxDelivery {
             return Delivery.UNREACHABLE;
         }
         releases.forEach(release -> steps.add(release.orElseThrow()));
+        PendingRelease last = due.get(due.size() - 1);
         ConfirmReleases confirmation = ConfirmReleases.newBuilder()
                 .setGroupId(place)
-                .setThrough(due.get(due.size() - 1).getPosition())
+                .setThrough(last.getPosition() - (last.getResumeAt().isEmpty() ? 0 : 1))
                 .build();
         steps.add(() -> {
             client.submit(
                     home, Command.newBuilder().setConfirmReleases(confirmation).build(), CallOptions.DEFAULT);
+            resumeAt = last.getResumeAt();
             return List.of();
         });
         return Delivery.MORE;

@@ -18,6 +18,7 @@ import io.moorage.node.store.LostContent;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.ExtentForms;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.bulk.BulkMessage;
 import io.moorage.protocol.bulk.BulkMethods;
 import io.moorage.protocol.v1.CheckReferencesRequest;
@@ -231,7 +232,14 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
             try (Replica.Reading reading =
                     raft.replica(GrpcCalls.groupId(request.getGroupId())).readNow()) {
                 return ListReleasesResponse.newBuilder()
-                        .addAllReleases(reading.view().releases(MAX_RELEASES))
+                        .addAllReleases(
+                                request.getPlace().isEmpty()
+                                        ? reading.view().releases(MAX_RELEASES)
+                                        : reading.view()
+                                                .releases(
+                                                        GroupId.bytes(GrpcCalls.groupId(request.getPlace())),
+                                                        request.getResumeAt(),
+                                                        MAX_RELEASES))
                         .build();
             }
         });

@@ -6,6 +6,7 @@ import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.ConfirmReleases;
 import io.moorage.protocol.v1.Extent;
@@ -29,6 +30,12 @@ final class ExtentOutbox {
 
     /** Of each place in one listing. Releases for a cold store pile up while it is away. */
     private static final int MAX_LISTED_BYTES = 256 << 10;
+
+    /** Of a listing of one place, also within a log entry. */
+    private static final int MAX_PART_BYTES = 1 << 20;
+
+    /** Of a listing of all places. Clients accept 16 MiB. */
+    private static final int MAX_ANSWER_BYTES = 8 << 20;
 
     private final ApplyContext context;
     /** By data group and owner. */
@@ -92,43 +99,99 @@ final class ExtentOutbox {
                 Keys.release(confirm.getGroupId(), confirm.getThrough() + 1, 0));
     }
 
-    /** Returns the oldest releases for each data group. Those of one log entry are never separated. */
-    static List<PendingRelease> pending(KeyValueReader reader, int limitPerGroup) {
+    /**
+     * Returns the oldest releases for each place. Those of one log entry are never separated, because they are confirmed together. A
+     * place whose first ones do not fit is listed with one release that has no extents, and whose confirmation removes nothing.
+     */
+    static List<PendingRelease> pending(KeyValueReader reader, int limitPerPlace) {
         List<PendingRelease> pending = new ArrayList<>();
+        int roomBytes = MAX_ANSWER_BYTES;
         byte[] from = Keys.RELEASE_FROM;
-        ByteString group = ByteString.EMPTY;
-        int count = 0;
-        int bytes = 0;
         while (true) {
+            ByteString place;
             try (Cursor cursor = reader.range(Family.META, from, Keys.RELEASE_TO)) {
-                for (; cursor.valid(); cursor.next()) {
-                    ByteString next = Keys.groupOfRelease(cursor.key());
-                    long position = Keys.versionOfRelease(cursor.key());
-                    if (!next.equals(group)) {
-                        group = next;
-                        bytes = 0;
-                        count = 0;
-                    } else if ((count >= limitPerGroup || bytes >= MAX_LISTED_BYTES)
-                            && position != pending.get(pending.size() - 1).getPosition()) {
-                        pending.add(pending.remove(pending.size() - 1).toBuilder()
-                                .setMore(true)
-                                .build());
-                        break;
-                    }
-                    count++;
-                    bytes += cursor.value().length;
-                    pending.add(PendingRelease.newBuilder()
-                            .setGroupId(group)
-                            .setPosition(position)
-                            .setRelease(
-                                    Invariant.parse("a release of extents", ReleaseExtents.parser(), cursor.value()))
-                            .build());
-                }
                 if (!cursor.valid()) {
                     return pending;
                 }
+                place = Keys.groupOfRelease(cursor.key());
+                // The backlog of data groups must not hide the owners of cold objects, which the operator notes.
+                int maxBytes = ColdPlaces.isCold(place) ? Math.max(roomBytes, MAX_LISTED_BYTES) : roomBytes;
+                for (PendingRelease release : wholeEntries(read(cursor, place, limitPerPlace, maxBytes))) {
+                    pending.add(release);
+                    roomBytes -= release.getRelease().getSerializedSize();
+                }
             }
-            from = Keys.after(Keys.release(group));
+            from = Keys.after(Keys.release(place));
         }
+    }
+
+    /**
+     * Returns the oldest releases for one place. They end within a log entry if that has released very much.
+     *
+     * @param resumeAt {@link PendingRelease#getResumeAt} of an earlier listing; empty to begin with the oldest
+     */
+    static List<PendingRelease> pending(KeyValueReader reader, ByteString place, ByteString resumeAt, int limit) {
+        byte[] first = Keys.release(place);
+        byte[] from = resumeAt.startsWith(ByteString.copyFrom(first)) ? resumeAt.toByteArray() : first;
+        try (Cursor cursor = reader.range(Family.META, from, Keys.after(first))) {
+            return cursor.valid() ? read(cursor, place, limit, MAX_PART_BYTES) : List.of();
+        }
+    }
+
+    /** Reads at least the release at the cursor. Stops between two log entries at the usual limits, and anywhere at {@code maxBytes}. */
+    private static List<PendingRelease> read(Cursor cursor, ByteString place, int limit, int maxBytes) {
+        List<PendingRelease> listed = new ArrayList<>();
+        int bytes = 0;
+        while (true) {
+            long position = Keys.versionOfRelease(cursor.key());
+            byte[] value = cursor.value();
+            bytes += value.length;
+            PendingRelease.Builder release = PendingRelease.newBuilder()
+                    .setGroupId(place)
+                    .setPosition(position)
+                    .setRelease(Invariant.parse("a release of extents", ReleaseExtents.parser(), value));
+            cursor.next();
+            boolean hasNext =
+                    cursor.valid() && Keys.groupOfRelease(cursor.key()).equals(place);
+            if (hasNext && Keys.versionOfRelease(cursor.key()) == position) {
+                if (bytes >= maxBytes) {
+                    release.setMore(true).setResumeAt(ByteString.copyFrom(cursor.key()));
+                }
+            } else {
+                release.setMore(
+                        hasNext && (listed.size() + 1 >= limit || bytes >= Math.min(maxBytes, MAX_LISTED_BYTES)));
+            }
+            listed.add(release.build());
+            if (!hasNext || release.getMore()) {
+                return maxBytes > 0 ? listed : List.of(placeholder(listed.get(0)));
+            }
+        }
+    }
+
+    /** Drops the releases of a log entry that is listed only in part. */
+    private static List<PendingRelease> wholeEntries(List<PendingRelease> listed) {
+        PendingRelease last = listed.get(listed.size() - 1);
+        if (last.getResumeAt().isEmpty()) {
+            return listed;
+        }
+        List<PendingRelease> whole = new ArrayList<>(listed);
+        whole.removeIf(release -> release.getPosition() == last.getPosition());
+        whole.add(
+                whole.isEmpty()
+                        ? placeholder(listed.get(0))
+                        : whole.remove(whole.size() - 1).toBuilder()
+                                .setMore(true)
+                                .build());
+        return whole;
+    }
+
+    private static PendingRelease placeholder(PendingRelease first) {
+        return PendingRelease.newBuilder()
+                .setGroupId(first.getGroupId())
+                .setPosition(first.getPosition() - 1)
+                .setRelease(ReleaseExtents.newBuilder()
+                        .setOwnerId(first.getRelease().getOwnerId()))
+                .setMore(true)
+                .build();
     }
 }

@@ -640,6 +640,11 @@ public final class StoreView implements AutoCloseable {
         return ExtentOutbox.pending(view, limitPerGroup);
     }
 
+    /** Returns the oldest releases for one data group or cold store, as ListReleasesRequest defines them. */
+    public List<PendingRelease> releases(ByteString place, ByteString resumeAt, int limit) {
+        return ExtentOutbox.pending(view, place, resumeAt, limit);
+    }
+
     /** Whether the outbox has releases for cold stores, or for data groups. */
     public boolean hasReleases(boolean cold) {
         return releases(1).stream().anyMatch(release -> ColdPlaces.isCold(release.getGroupId()) == cold);
