@@ -44,7 +44,18 @@ final class MoveJob extends UpkeepJob {
     /** Says why no extents may move between groups now. */
     static Optional<String> obstacle(AssignedCluster cluster, ClusterSnapshot snapshot) {
         return obstacle(cluster)
-                .or(() -> snapshot.isComplete() ? Optional.empty() : Optional.of("a storage node does not answer"));
+                .or(() -> doAllMembersAnswer(snapshot)
+                        ? Optional.empty()
+                        : Optional.of("a storage node does not answer"));
+    }
+
+    /** A silent node holds moves only until its replicas are rebuilt elsewhere, because a large cluster often has one. */
+    static boolean doAllMembersAnswer(ClusterSnapshot snapshot) {
+        return snapshot.isComplete()
+                || (!snapshot.groups().isEmpty()
+                        && snapshot.groups().stream()
+                                .allMatch(group -> group.leader().isPresent()
+                                        && snapshot.answering().keySet().containsAll(group.memberIds())));
     }
 
     private static Optional<String> obstacle(AssignedCluster cluster) {
