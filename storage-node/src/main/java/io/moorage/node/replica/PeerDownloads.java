@@ -108,13 +108,14 @@ final class PeerDownloads {
                 .openCheckpoint(OpenCheckpointRequest.newBuilder()
                         .setGroupId(groupId)
                         .setMinIndex(Math.max(0, minIndex))
+                        .setOmitFileChecksums(true)
                         .build());
         try {
             DurableFiles.deleteTree(directory);
             Files.createDirectories(directory);
             long bytes = 0;
             for (CheckpointFile file : checkpoint.getFilesList()) {
-                copyFile(stub, checkpoint.getCheckpointId(), file, directory);
+                copyFile(stub, checkpoint, file, directory);
                 bytes += file.getSize();
             }
             LOG.info(
@@ -139,7 +140,10 @@ final class PeerDownloads {
 
     /** Copies one file; after a broken connection it resumes at the last byte received. */
     private static void copyFile(
-            ReplicaServiceGrpc.ReplicaServiceBlockingStub stub, String checkpoint, CheckpointFile file, Path directory)
+            ReplicaServiceGrpc.ReplicaServiceBlockingStub stub,
+            OpenCheckpointResponse checkpoint,
+            CheckpointFile file,
+            Path directory)
             throws IOException {
         String name = file.getName();
         if (name.contains("/") || name.startsWith(".")) {
@@ -150,7 +154,7 @@ final class PeerDownloads {
                 FileChannel.open(directory.resolve(name), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             for (int attempt = 1; out.size() < file.getSize(); attempt++) {
                 try {
-                    appendFrom(stub, checkpoint, name, out, crc);
+                    appendFrom(stub, checkpoint.getCheckpointId(), name, out, crc);
                 } catch (StatusRuntimeException e) {
                     if (attempt == ATTEMPTS_PER_FILE) {
                         throw e;
@@ -158,7 +162,8 @@ final class PeerDownloads {
                     LOG.info("resuming the copy of {} at byte {} after {}", name, out.size(), e.toString());
                 }
             }
-            if (out.size() != file.getSize() || (int) crc.getValue() != file.getCrc32C()) {
+            if (out.size() != file.getSize()
+                    || (!checkpoint.getOmitsFileChecksums() && (int) crc.getValue() != file.getCrc32C())) {
                 throw new IOException("file " + name + " has a wrong size or checksum after copying");
             }
             out.force(true);

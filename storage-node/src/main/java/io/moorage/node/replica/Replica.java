@@ -69,6 +69,7 @@ public final class Replica {
     private final LostColdExtents lostCold;
     private final LogCipher logCipher;
     private final PeerDownloads peers;
+    private final LogHolds logHolds = new LogHolds();
     private final ExtentReconciler reconciler;
     private final ReplicaLifecycle lifecycle = new ReplicaLifecycle();
     private final OperationRate rate = new OperationRate(System::nanoTime);
@@ -335,6 +336,10 @@ public final class Replica {
             stateLock.unlockWrite(stamp);
         }
         return stamp != 0;
+    }
+
+    public LogHolds logHolds() {
+        return logHolds;
     }
 
     /** Copies the present state to a new directory, by hard links. Returns the position of the copy. */

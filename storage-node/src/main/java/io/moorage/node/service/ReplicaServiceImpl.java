@@ -1,6 +1,7 @@
 package io.moorage.node.service;
 
 import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
@@ -84,14 +85,16 @@ public final class ReplicaServiceImpl extends ReplicaServiceGrpc.ReplicaServiceI
 
     @Override
     public void openCheckpoint(OpenCheckpointRequest request, StreamObserver<OpenCheckpointResponse> observer) {
+        Context call = Context.current();
         GrpcCalls.answer(executor, observer, () -> {
-            Checkpoints.Checkpoint checkpoint =
-                    checkpoints.create(raft.replica(GrpcCalls.groupId(request.getGroupId())), request.getMinIndex());
+            Checkpoints.Checkpoint checkpoint = checkpoints.create(
+                    raft.replica(GrpcCalls.groupId(request.getGroupId())), request, call::isCancelled);
             return OpenCheckpointResponse.newBuilder()
                     .setCheckpointId(checkpoint.id())
                     .setTerm(checkpoint.position().term())
                     .setIndex(checkpoint.position().index())
                     .addAllFiles(checkpoint.files())
+                    .setOmitsFileChecksums(request.getOmitFileChecksums())
                     .build();
         });
     }

@@ -247,12 +247,20 @@ final class GroupStateMachine extends BaseStateMachine {
         snapshot = durablePosition();
         LOG.debug("{}: took a snapshot at log index {}", getGroupId(), snapshot.getIndex());
         try {
-            groups.logRetention().purge(division(), snapshot.getIndex(), previousSnapshotIndex);
+            groups.logRetention().purge(division(), snapshot.getIndex(), previousSnapshotIndex, copiedIndex());
         } catch (IOException e) {
             LOG.debug("{}: removed before its log was purged", getGroupId());
         }
         previousSnapshotIndex = snapshot.getIndex();
         return RaftLog.INVALID_LOG_INDEX;
+    }
+
+    /** A copy holds no log on a disk that fills up, nor under a former key, for which snapshots are deferred already. */
+    private long copiedIndex() {
+        long index = replica.logHolds().countSnapshot(System.nanoTime());
+        return index == Long.MAX_VALUE || replica.usesFormerKey() || !groups.hasRoomToHoldLog()
+                ? Long.MAX_VALUE
+                : index;
     }
 
     /** Flushes the state, unless the {@link SnapshotFlusher} has done so since the last snapshot. */

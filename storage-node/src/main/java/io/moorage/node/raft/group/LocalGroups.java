@@ -110,6 +110,15 @@ public final class LocalGroups implements AutoCloseable {
         return new LogRetention(config.raft().preserveLogEntries());
     }
 
+    /** Whether the disk stays clear of its reserve if a log is kept until the next snapshot. */
+    boolean hasRoomToHoldLog() {
+        try {
+            return directory.freeBytes() / 2 > config.storage().reserveBytesOf(directory.capacityBytes());
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
     private void requestSnapshot(UUID group) {
         client.takeSnapshot(group).whenComplete((reply, failure) -> {
             if (failure != null || !reply.isSuccess()) {

@@ -20,8 +20,9 @@ record LogRetention(long preserveEntries) {
      *
      * @param snapshotIndex the state is durable up to here
      * @param previousSnapshotIndex later entries are preserved even if all members have them, for a member that is about to join
+     * @param copiedIndex the log from here on is preserved for a member that copies the state, see {@link io.moorage.node.replica.LogHolds}
      */
-    void purge(RaftServer.Division division, long snapshotIndex, long previousSnapshotIndex) {
+    void purge(RaftServer.Division division, long snapshotIndex, long previousSnapshotIndex, long copiedIndex) {
         // A leader also lists members that are joining. A follower omits members of which it has not heard.
         Collection<CommitInfoProto> commits = division.getCommitInfos();
         long committedByAll =
@@ -32,13 +33,15 @@ record LogRetention(long preserveEntries) {
                                 .min()
                                 .orElseThrow();
         RaftLog log = division.getRaftLog();
-        log.purge(purgeIndex(log.getNextIndex() - 1, snapshotIndex, previousSnapshotIndex, committedByAll));
+        log.purge(
+                purgeIndex(log.getNextIndex() - 1, snapshotIndex, previousSnapshotIndex, committedByAll, copiedIndex));
     }
 
     /** The last entry that may be deleted; negative if there is none. */
-    long purgeIndex(long lastIndex, long snapshotIndex, long previousSnapshotIndex, long committedByAll) {
+    long purgeIndex(
+            long lastIndex, long snapshotIndex, long previousSnapshotIndex, long committedByAll, long copiedIndex) {
         // The leader needs the term of a member's last entry to send the next one (Ongaro 2014, §3.5).
         long unneeded = Math.min(previousSnapshotIndex, committedByAll - 1);
-        return Math.min(snapshotIndex, Math.max(unneeded, lastIndex - preserveEntries));
+        return Math.min(snapshotIndex, Math.max(unneeded, Math.min(lastIndex - preserveEntries, copiedIndex - 1)));
     }
 }

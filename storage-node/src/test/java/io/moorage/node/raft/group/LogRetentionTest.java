@@ -15,7 +15,14 @@ class LogRetentionTest {
         "never beyond the snapshot,                     0, 9990, 9500"
     })
     void purgesWhatNoMemberNeeds(String situation, long preserve, long committedByAll, long expected) {
-        assertThat(new LogRetention(preserve).purgeIndex(10_000, 9500, 9000, committedByAll))
+        assertThat(new LogRetention(preserve).purgeIndex(10_000, 9500, 9000, committedByAll, Long.MAX_VALUE))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({"the copy runs, -1, 1999", "the member catches up, 3000, 2999", "the member has caught up, 9990, 9000"})
+    void keepsTheLogSinceACheckpoint(String situation, long committedByAll, long expected) {
+        assertThat(new LogRetention(4000).purgeIndex(10_000, 9500, 9000, committedByAll, 2000))
                 .isEqualTo(expected);
     }
 }
