@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -485,11 +486,12 @@ public final class MembershipPlanner {
      * Chooses the node for a new replica: one without a leftover replica, then the one with the safest {@link Spread},
      * then one that is prepared already, then one with room to spare, then the one with the fewest replicas.
      */
-    private Optional<NodeReport> nodeForReplica(GroupSnapshot group, ReplicaRoom room) {
-        return candidates(group).stream()
+    Optional<NodeReport> nodeForReplica(GroupSnapshot group, ReplicaRoom room) {
+        Map<NodeReport, Spread> spreads = new IdentityHashMap<>();
+        return candidates(group)
                 .filter(node -> room.fits(group, node))
                 .min(Comparator.<NodeReport, Boolean>comparing(node -> mustBeRemovedFirst(group, node))
-                        .thenComparing(node -> spreadWith(group, node))
+                        .thenComparing(node -> spreads.computeIfAbsent(node, each -> spreadWith(group, each)))
                         // The empty replica that the previous step prepared would otherwise count as load of its node.
                         .thenComparing(node -> !isWaiting(group, idOf(node)))
                         // Headers and padding add up to half to small extents.
@@ -500,21 +502,19 @@ public final class MembershipPlanner {
     }
 
     /** Returns the nodes that could get a replica of the group, if it fits. */
-    private List<NodeReport> candidates(GroupSnapshot group) {
+    Stream<NodeReport> candidates(GroupSnapshot group) {
         List<String> members = group.memberIds().stream().map(Members::nameOf).toList();
         return cluster.nodes().stream()
                 .filter(node -> node.info()
                         .map(NodeInfo::getName)
                         .filter(name -> !members.contains(name) && policy.takesReplicas(name))
-                        .isPresent())
-                .toList();
+                        .isPresent());
     }
 
     /** Explains that the replica fits on none of the candidates; empty if there are none. */
     private Optional<MembershipStep> lackOfRoom(GroupSnapshot group, String why) {
-        List<String> names = candidates(group).stream()
-                .map(node -> Members.nameOf(idOf(node)))
-                .toList();
+        List<String> names =
+                candidates(group).map(node -> Members.nameOf(idOf(node))).toList();
         return names.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Blocked(

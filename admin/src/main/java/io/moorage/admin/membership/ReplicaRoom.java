@@ -8,7 +8,11 @@ import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -31,6 +35,15 @@ final class ReplicaRoom {
         }
     }
 
+    private ReplicaRoom(Map<String, Long> promisedBytes) {
+        this.promisedBytes.putAll(promisedBytes);
+    }
+
+    /** Returns the same room for another plan. */
+    ReplicaRoom copy() {
+        return new ReplicaRoom(promisedBytes);
+    }
+
     /** A member reports missing bytes only for the state that it has applied, and in a striped group only once it has a slot. */
     private static long bytesToFetch(GroupSnapshot group, ReplicaInfo member) {
         long all = group.description().getStoredBytes();
@@ -51,6 +64,19 @@ final class ReplicaRoom {
                 ? info.getReserveBytes()
                 : StoreLimits.defaultReserveBytes(info.getCapacityBytes());
         return info.getFreeBytes() - reserveBytes - promisedBytes.getOrDefault(diskOf(info), 0L);
+    }
+
+    /** Whether these nodes together have room for so many replicas of a size. Reads only as many nodes as it needs. */
+    boolean takesAtLeast(int replicas, long bytes, Stream<NodeReport> nodes) {
+        Set<String> disks = new HashSet<>();
+        long left = replicas;
+        for (Iterator<NodeReport> each = nodes.iterator(); left > 0 && each.hasNext(); ) {
+            NodeReport node = each.next();
+            if (disks.add(diskOf(node.info().orElseThrow()))) {
+                left -= Math.max(0, bytesOn(node)) / Math.max(1, bytes);
+            }
+        }
+        return left <= 0;
     }
 
     /** Takes the room for a new replica of the group. */

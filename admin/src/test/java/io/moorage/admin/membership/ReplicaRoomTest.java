@@ -155,6 +155,42 @@ class ReplicaRoomTest {
                 .hasValueSatisfying(move -> assertThat(move.reason()).contains("d.1", "too little room"));
     }
 
+    /** Twelve nodes with three replicas each. The planner must agree with the warning once the node is really lost. */
+    @ParameterizedTest
+    @CsvSource({"225, true", "226, false"})
+    void lackOfRoomForTheReplicasOfALostNodeIsKnownBeforehand(long bytes, boolean fits) {
+        for (int i = 0; i < 12; i++) {
+            group(i, bytes, "n" + (i + 1) % 12, "n" + (i + 2) % 12, "n" + i);
+        }
+        nodes.values().forEach(node -> node.setFreeBytes(1000 - 3 * bytes));
+        assertThat(NodeLoss.lackOfRoom(POLICY, cluster()).isEmpty()).isEqualTo(fits);
+
+        nodes.remove("n0");
+        ClusterSnapshot after = new ClusterSnapshot(cluster().nodes(), Map.of("n0.1", Duration.ofHours(1)));
+        assertThat(new MembershipPlanner(POLICY, after).plan())
+                .isNotEmpty()
+                .hasOnlyElementsOfType(fits ? Prepare.class : Blocked.class);
+    }
+
+    @Test
+    void replicasOfALostNodeDoNotCountOnTheSameSpace() {
+        group(1, 400, "a", "b", "c");
+        group(2, 400, "a", "b", "c");
+        node("d").setFreeBytes(899);
+        assertThat(NodeLoss.lackOfRoom(POLICY, cluster()))
+                .hasValueSatisfying(why -> assertThat(why).contains("node a", "spec.storage.size"));
+        node("d").setFreeBytes(900);
+        assertThat(NodeLoss.lackOfRoom(POLICY, cluster())).isEmpty();
+    }
+
+    @Test
+    void groupsThatNoRoomWouldHealGetNoWarning() {
+        group(1, 800, "a", "b", "c");
+        group(2, 100, "a");
+        nodes.values().forEach(node -> node.setFreeBytes(101));
+        assertThat(NodeLoss.lackOfRoom(POLICY, cluster())).isEmpty();
+    }
+
     private NodeInfo.Builder node(String name) {
         return nodes.computeIfAbsent(
                 name,

@@ -3,6 +3,7 @@ package io.moorage.operator.cluster;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.DeploymentStatus;
+import io.moorage.admin.membership.NodeLoss;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
@@ -50,7 +51,12 @@ final class ClusterConditions {
         setReady(conditions, round, api, podProblem);
         setProgressing(conditions, round, paused);
         setDegraded(conditions, round, nodes, podProblem);
-        setSpaceLow(conditions, cluster.getSpec(), nodes, round.promisedBytes);
+        setSpaceLow(
+                conditions,
+                cluster.getSpec(),
+                nodes,
+                round.promisedBytes,
+                NodeLoss.lackOfRoom(round.membershipPolicy(), round.snapshot));
         return conditions.list();
     }
 
@@ -228,7 +234,11 @@ final class ClusterConditions {
     }
 
     static void setSpaceLow(
-            StatusConditions conditions, StorageClusterSpec spec, List<NodeStatus> nodes, long promisedBytes) {
+            StatusConditions conditions,
+            StorageClusterSpec spec,
+            List<NodeStatus> nodes,
+            long promisedBytes,
+            Optional<String> noRoomToHeal) {
         int warnPercent = spec.storage().warnUsedPercentOrDefault();
         List<String> filling = nodes.stream()
                 .filter(node -> usedPercent(node) >= warnPercent || node.state().equals("Full"))
@@ -242,7 +252,10 @@ final class ClusterConditions {
                     DISKS_FILLING,
                     "disks fill up: " + String.join(", ", filling) + "; spec.storage.warnUsedPercent is " + warnPercent
                             + "; raise spec.storage." + (spec.storage().maxSize() == null ? "size" : "maxSize")
-                            + " or spec.nodes, or delete data");
+                            + " or spec.nodes, or delete data"
+                            + noRoomToHeal.map(why -> ". Also, " + why).orElse(""));
+        } else if (noRoomToHeal.isPresent()) {
+            conditions.set(Moorage.SPACE_LOW, true, "NoRoomToHeal", noRoomToHeal.get());
         } else if (promisedBytes > limitBytes) {
             conditions.set(
                     Moorage.SPACE_LOW,

@@ -27,6 +27,7 @@ import io.moorage.operator.testing.TestKubernetes;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -69,8 +70,18 @@ class ClusterConditionsTest {
                 .containsExactlyInAnyOrder("DisksFilling", "Overcommitted");
     }
 
-    /** Of three disks of 100 bytes one is empty, and one does not answer. */
+    @Test
+    void warnsThatALostNodeCouldNotBeReplaced() {
+        assertThat(spaceLow(21, 600, Optional.of("no room"))).isEqualTo("True NoRoomToHeal");
+        assertThat(spaceLow(20, 600, Optional.of("no room"))).isEqualTo("True DisksFilling");
+    }
+
     private String spaceLow(long freeBytes, long promisedBytes) {
+        return spaceLow(freeBytes, promisedBytes, Optional.empty());
+    }
+
+    /** Of three disks of 100 bytes one is empty, and one does not answer. */
+    private String spaceLow(long freeBytes, long promisedBytes, Optional<String> noRoomToHeal) {
         NodeStatusBuilder node =
                 NodeStatusBuilder.builder().name("n").state("Ready").capacityBytes(100L);
         StatusConditions conditions = new StatusConditions(null, 1L, Instant.now());
@@ -85,7 +96,8 @@ class ClusterConditionsTest {
                         node.freeBytes(freeBytes).build(),
                         node.freeBytes(100L).build(),
                         NodeStatusBuilder.builder().state("Unreachable").build()),
-                promisedBytes);
+                promisedBytes,
+                noRoomToHeal);
         ClusterConditions.recordChanges(
                 events,
                 cluster,
