@@ -233,12 +233,35 @@ public final class RebalancePlanner {
     }
 
     private Optional<MembershipStep> startBalancing(List<String> givers, List<String> takers, boolean needsRoom) {
+        Map<String, List<GroupSnapshot>> movable = new HashMap<>();
+        cluster.ledGroups().stream()
+                .filter(group -> isSettled(group) && group.members().size() > 1)
+                .forEach(group -> group.memberIds()
+                        .forEach(id -> movable.computeIfAbsent(id, key -> new ArrayList<>())
+                                .add(group)));
         for (String from : givers) {
+            // On full disks and with unequal zones no pair of nodes has a move. Most are ruled out without a look at
+            // each group.
+            List<GroupSnapshot> groups = movable.getOrDefault(from, List.of());
+            long leastBytes = groups.stream()
+                    .mapToLong(group -> group.description().getStoredBytes())
+                    .min()
+                    .orElse(0);
+            Map<String, List<GroupSnapshot>> byZone = new HashMap<>();
             for (String to : takers) {
                 if (replicasOn(from) - replicasOn(to) < MIN_DIFFERENCE) {
                     break;
                 }
-                Optional<GroupSnapshot> group = groupToMove(from, to, needsRoom);
+                if (needsRoom && !hasRoom(leastBytes, from, to)) {
+                    continue;
+                }
+                List<GroupSnapshot> suitable = byZone.computeIfAbsent(
+                        zoneOf(to),
+                        zone -> groups.stream()
+                                .filter(group -> !crowdsZone(group, from, zone))
+                                .toList());
+                Optional<GroupSnapshot> group =
+                        suitable.isEmpty() ? Optional.empty() : groupToMove(suitable, from, to, needsRoom);
                 if (group.isPresent()) {
                     return Optional.of(prepare(group.get(), from, to));
                 }
@@ -248,28 +271,37 @@ public final class RebalancePlanner {
     }
 
     /** Chooses the smallest group, because it is copied fastest; but the largest one if that helps to even out the disks. */
-    private Optional<GroupSnapshot> groupToMove(String from, String to, boolean needsRoom) {
+    private Optional<GroupSnapshot> groupToMove(List<GroupSnapshot> groups, String from, String to, boolean needsRoom) {
         boolean evensOut = cluster.node(to).orElseThrow().freePercent()
                         - cluster.node(from).orElseThrow().freePercent()
                 > MIN_SPACE_DIFFERENCE;
         Comparator<GroupSnapshot> bySize =
                 Comparator.comparingLong(group -> group.description().getStoredBytes());
-        return cluster.ledGroups().stream()
-                .filter(group -> isSettled(group) && group.members().size() > 1)
-                .filter(group ->
-                        group.memberIds().contains(from) && group.replica(to).isEmpty())
-                .filter(group -> !needsRoom || hasRoom(group, from, to))
+        return groups.stream()
+                .filter(group -> group.replica(to).isEmpty())
+                .filter(group -> !needsRoom || hasRoom(group.description().getStoredBytes(), from, to))
                 .filter(group -> canLeave(group, from) && !crowds(group, from, to))
                 .min((evensOut ? bySize.reversed() : bySize)
                         .thenComparing(group -> group.id().toString()));
     }
 
     /** A move is optional. So the replica must fit, and leave room for as much again, or as much room as its present node has. */
-    private boolean hasRoom(GroupSnapshot group, String from, String to) {
-        long bytes = group.description().getStoredBytes();
+    private boolean hasRoom(long bytes, String from, String to) {
         long leftBytes = room.bytesOn(cluster.node(to).orElseThrow()) - bytes;
         return leftBytes >= 0
                 && leftBytes >= Math.min(bytes, room.bytesOn(cluster.node(from).orElseThrow()));
+    }
+
+    /** Whether {@link #crowds} is certain for every node of a zone. */
+    private boolean crowdsZone(GroupSnapshot group, String from, String zone) {
+        return !zone.isEmpty()
+                && group.memberIds().stream()
+                        .anyMatch(id -> !id.equals(from) && zoneOf(id).equals(zone))
+                && spread(group).isBest();
+    }
+
+    private String zoneOf(String id) {
+        return cluster.node(id).flatMap(NodeReport::info).map(NodeInfo::getZone).orElse("");
     }
 
     private boolean crowds(GroupSnapshot group, String from, String to) {

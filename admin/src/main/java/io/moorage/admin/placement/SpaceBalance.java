@@ -7,6 +7,7 @@ import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.NodeInfo;
 import java.util.Collection;
+import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -32,6 +33,8 @@ public final class SpaceBalance {
     /** Move about so many bytes from one group to another. */
     public record Move(GroupId from, GroupId to, long bytes, String reason) {}
 
+    private record Disks(GroupSnapshot group, IntSummaryStatistics freePercent) {}
+
     private SpaceBalance() {}
 
     /**
@@ -42,8 +45,23 @@ public final class SpaceBalance {
     public static Optional<Move> plan(ClusterSnapshot cluster, Set<GroupId> exhausted) {
         Move best = null;
         double bestDifference = MIN_DIFFERENCE;
-        for (GroupSnapshot from : cluster.ledGroups()) {
-            for (GroupSnapshot to : cluster.ledGroups()) {
+        List<Disks> groups = cluster.ledGroups().stream()
+                .filter(group -> group.code().isPresent() || group.isSharedDataGroup())
+                .map(group -> new Disks(
+                        group,
+                        group.memberIds().stream()
+                                .flatMap(id -> cluster.node(id).stream())
+                                .mapToInt(NodeReport::expectedFreePercent)
+                                .summaryStatistics()))
+                .toList();
+        for (Disks source : groups) {
+            for (Disks target : groups) {
+                // No difference of averages exceeds that of the extremes.
+                if ((long) target.freePercent.getMax() - source.freePercent.getMin() <= bestDifference) {
+                    continue;
+                }
+                GroupSnapshot from = source.group;
+                GroupSnapshot to = target.group;
                 double difference = difference(cluster, from, to);
                 if (difference > bestDifference && !exhausted.contains(from.id()) && isPossible(from, to)) {
                     bestDifference = difference;
