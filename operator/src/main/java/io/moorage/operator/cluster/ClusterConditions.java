@@ -11,9 +11,11 @@ import io.moorage.crds.StorageClusterSpec;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.crds.StorageClusterStatus.UpdateStatus;
+import io.moorage.operator.cluster.groups.GroupPlan;
 import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
+import io.moorage.operator.common.ReplicaLimit;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
@@ -73,6 +75,12 @@ final class ClusterConditions {
                         .filter(Moorage::isServing)
                         .isPresent();
         List<GroupId> leaderless = groups.stream()
+                // A volume that is refused its own group reports that itself.
+                .filter(group -> !group.dedicated()
+                        || round.snapshot.group(group.id()).isPresent()
+                        || GroupPlan.existedBefore(round.cluster, group.id())
+                        || ReplicaLimit.refusal(round.snapshot, group.replicas())
+                                .isEmpty())
                 .map(DesiredGroup::id)
                 .filter(group -> !round.snapshot.hasLeader(group))
                 .filter(group -> ErasureCode.of(group).isEmpty()

@@ -11,6 +11,7 @@ import io.moorage.crds.VolumeStatus;
 import io.moorage.crds.VolumeStatusBuilder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.GroupIds;
+import io.moorage.operator.common.ReplicaLimit;
 import io.moorage.operator.common.RetryDelays.NextRound;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.keys.KeySources;
@@ -88,8 +89,10 @@ final class VolumeEncryption {
         }
         return GroupIds.recovered(cluster)
                 .migrationTarget(cluster, resource)
-                .flatMap(group.cluster()::group)
-                .flatMap(VolumeEncryption::keyProblem);
+                .flatMap(target -> group.cluster().group(target).isPresent()
+                        ? group.cluster().group(target).flatMap(VolumeEncryption::keyProblem)
+                        : ReplicaLimit.refusal(
+                                group.cluster(), resource.getSpec().replicas()));
     }
 
     private static boolean hasToMigrate(Volume resource, StorageCluster cluster, GroupVolumes group) {

@@ -10,6 +10,7 @@ import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.GroupIds;
+import io.moorage.operator.common.ReplicaLimit;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
@@ -261,6 +262,10 @@ final class VolumeLocator {
         return catalog.group(id)
                 .filter(GroupVolumes::hasLeader)
                 .<VolumeLocation>map(VolumeLocation.Selected::new)
+                .or(() -> ReplicaLimit.refusal(
+                                catalog.snapshot(), volume.getSpec().replicas())
+                        .filter(why -> catalog.snapshot().group(id).isEmpty())
+                        .map(VolumeLocation.Unavailable::new))
                 .orElseGet(() -> new VolumeLocation.Unavailable(
                         "GroupNotReady",
                         volume.getSpec().replicas() > cluster.getSpec().nodes()

@@ -6,6 +6,7 @@ import io.moorage.node.config.NodeConfig;
 import io.moorage.node.disk.DiskSpace;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.RaftHost;
+import io.moorage.node.raft.ratis.RatisSettings;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.scrub.Scrubber;
 import io.moorage.node.store.command.Refusal;
@@ -122,6 +123,7 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
                 .setCapacityBytes(space.capacityBytes())
                 .setFreeBytes(space.freeBytes())
                 .setReserveBytes(space.reserveBytes())
+                .setMaxReplicas(RatisSettings.maxReplicas())
                 .setDiskId(space.diskId(network.host()))
                 .setStartedAtMs(startedAtMs)
                 .setZone(config.node().zone())

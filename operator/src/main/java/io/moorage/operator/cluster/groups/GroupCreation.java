@@ -8,6 +8,7 @@ import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
+import io.moorage.operator.common.ReplicaLimit;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.stripe.ErasureCode;
@@ -83,7 +84,9 @@ final class GroupCreation {
             Optional<String> obstacle = obstacle(desired);
             if (obstacle.isPresent()) {
                 waiting = obstacle;
-            } else {
+            } else if (candidates(desired).size() >= desired.replicas()) {
+                // Otherwise the Volume reports the ReplicaLimit. The cluster must go on, if only to restart with more
+                // memory.
                 groups.add(newGroup(desired));
             }
         }
@@ -129,10 +132,17 @@ final class GroupCreation {
                 .toList();
     }
 
+    private List<NodeInfo> candidates(DesiredGroup desired) {
+        return candidates().stream()
+                .filter(info -> !desired.dedicated()
+                        || ReplicaLimit.allowsMore(info, replicaCounts.getOrDefault(info.getId(), 0)))
+                .toList();
+    }
+
     /** Gives the members the safest {@link Spread}, and among equals the nodes with the fewest replicas. */
     private NewGroup newGroup(DesiredGroup desired) {
         List<NodeInfo> chosen = new ArrayList<>();
-        List<NodeInfo> candidates = new ArrayList<>(candidates());
+        List<NodeInfo> candidates = new ArrayList<>(candidates(desired));
         while (chosen.size() < desired.replicas()) {
             NodeInfo next = candidates.stream()
                     .min(Comparator.<NodeInfo, Spread>comparing(info -> Spread.of(

@@ -213,7 +213,7 @@ public final class GroupPlan {
     }
 
     /** Whether the cluster's status lists the group with members: then it may hold data. */
-    static boolean existedBefore(StorageCluster cluster, GroupId id) {
+    public static boolean existedBefore(StorageCluster cluster, GroupId id) {
         return cluster.getStatus() != null
                 && cluster.getStatus().groups().stream()
                         .anyMatch(group -> group.id().equals(id.toString())

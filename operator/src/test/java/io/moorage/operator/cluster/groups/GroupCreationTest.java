@@ -2,23 +2,32 @@ package io.moorage.operator.cluster.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.moorage.admin.membership.MembershipPolicy;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.Members;
+import io.moorage.client.cluster.NodeReport;
 import io.moorage.crds.GroupStatusBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupMember;
 import io.moorage.crds.StorageClusterStatusBuilder;
+import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeSpec.Isolation;
+import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.operator.cluster.SnapshotBuilder;
 import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
+import io.moorage.operator.common.ReplicaLimit;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class GroupCreationTest {
@@ -137,6 +146,56 @@ class GroupCreationTest {
         assertThat(result.groups())
                 .hasSize(4)
                 .allSatisfy(group -> assertThat(group.addresses()).doesNotContain("main-node-3:9200"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 25, 100, 22", "3, 125, 100, 100", "3, 0, 100, 100", "3, 1, 100, 0", "100, 50, 1000, 1000"})
+    void volumesGetTheirOwnGroupsWhileNodesHaveMemory(int nodes, int maxReplicas, int volumes, int expected) {
+        StorageCluster cluster = SnapshotBuilder.cluster(nodes);
+        GroupPlan plan = GroupPlan.of(
+                cluster,
+                IntStream.range(0, volumes)
+                        .mapToObj(GroupCreationTest::dedicated)
+                        .toList());
+        MembershipPolicy policy = new MembershipPolicy(group -> 3, Duration.ofMinutes(10), Set.of(), Set.of());
+        GroupCreation.CreationPlan result =
+                new GroupCreation(cluster, plan, limited(SnapshotBuilder.nodes(nodes), maxReplicas), policy).plan();
+        assertThat(result.groups()).hasSize(nodes + expected);
+        assertThat(result.waiting()).as("the cluster is not blocked").isEmpty();
+    }
+
+    @Test
+    void refusalNamesTheRemedy() {
+        SnapshotBuilder nodes = SnapshotBuilder.nodes(4).group(1, 0, 1, 2).group(2, 0, 1, 3);
+        assertThat(ReplicaLimit.refusal(limited(nodes, 3), 3)).isEmpty();
+        assertThat(ReplicaLimit.refusal(limited(nodes, 2), 3))
+                .hasValueSatisfying(why -> assertThat(why.message()).contains("2 of 4", "spec.resources"));
+    }
+
+    private static ClusterSnapshot limited(SnapshotBuilder nodes, int maxReplicas) {
+        return new ClusterSnapshot(nodes.build().nodes().stream()
+                .map(node -> new NodeReport(
+                        node.address(),
+                        node.info()
+                                .map(info -> info.toBuilder()
+                                        .setMaxReplicas(maxReplicas)
+                                        .build()),
+                        node.replicas(),
+                        ""))
+                .toList());
+    }
+
+    private static Volume dedicated(int number) {
+        Volume volume = new Volume();
+        volume.setMetadata(new ObjectMetaBuilder()
+                .withName("v" + number)
+                .withUid(new UUID(1, number).toString())
+                .build());
+        volume.setSpec(VolumeSpecBuilder.builder()
+                .isolation(Isolation.DEDICATED)
+                .replicas(3)
+                .build());
+        return volume;
     }
 
     private static GroupCreation.CreationPlan decide(

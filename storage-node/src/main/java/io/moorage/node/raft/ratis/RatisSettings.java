@@ -1,8 +1,10 @@
 package io.moorage.node.raft.ratis;
 
+import com.google.common.primitives.Ints;
 import io.moorage.node.config.NodeConfig;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
+import io.netty.util.internal.PlatformDependent;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -23,7 +25,19 @@ public final class RatisSettings {
     /** Maximum size of a log entry: a batch of commands, or one large command. */
     public static final int MAX_ENTRY_BYTES = 6 << 20;
 
+    /** Ratis allocates this much direct memory for each replica, and requires that an entry fits. */
+    private static final int WRITE_BUFFER_BYTES = MAX_ENTRY_BYTES + (64 << 10);
+
     private RatisSettings() {}
+
+    /** Returns how many replicas this process has memory for, at least 1. A quarter of the direct memory is left for connections and healing. */
+    public static int maxReplicas() {
+        return maxReplicas(PlatformDependent.maxDirectMemory());
+    }
+
+    static int maxReplicas(long directMemoryBytes) {
+        return Math.max(1, Ints.saturatedCast(directMemoryBytes / 4 * 3 / WRITE_BUFFER_BYTES));
+    }
 
     /** Turns off the leak detector of the Netty copy in Ratis, which records the use of one buffer in a hundred. */
     public static void disableLeakDetection() {
@@ -127,7 +141,7 @@ public final class RatisSettings {
         RaftServerConfigKeys.Log.setPreallocatedSize(p, SizeInBytes.valueOf("4MB"));
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 2);
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(p, SizeInBytes.valueOf("48MB"));
-        RaftServerConfigKeys.Log.setWriteBufferSize(p, SizeInBytes.valueOf(MAX_ENTRY_BYTES + (64 << 10)));
+        RaftServerConfigKeys.Log.setWriteBufferSize(p, SizeInBytes.valueOf(WRITE_BUFFER_BYTES));
         RaftServerConfigKeys.Log.setQueueByteLimit(p, SizeInBytes.valueOf("64MB"));
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(p, SizeInBytes.valueOf(MAX_ENTRY_BYTES));
         RaftServerConfigKeys.Log.Appender.setWaitTimeMin(p, TimeDuration.ZERO);
