@@ -1,5 +1,6 @@
 package io.moorage.node.store;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
@@ -24,10 +25,14 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 
 /**
- * Compares what a volume's entries refer to with its reference counts and usage counters. Reads everything several times if there are
- * many extents, so that it never holds more than a million counts.
+ * Compares what a volume's entries refer to with its reference counts and usage counters.
+ *
+ * <p>The extents are divided into parts of about a million. One pass adds a hash of each extent's id to the sum of its part, once for
+ * each count, and subtracts it for each reference. Only a part whose sum is
+ * not zero is read again, with its counts in memory, to name the wrong ones.
  */
 final class ReferenceCheck {
     private static final int MAX_COUNTS = 1_000_000;
@@ -38,6 +43,7 @@ final class ReferenceCheck {
 
     private final KeyValueReader reader;
     private final Volume volume;
+    private final int maxCounts;
     private final CheckReferencesResponse.Builder result = CheckReferencesResponse.newBuilder();
     /** Inline extents that the disk does not give back. */
     private final Set<ExtentId> damaged = new HashSet<>();
@@ -45,6 +51,7 @@ final class ReferenceCheck {
     /** The first of the damaged extents that are no markers of a salvage. */
     private final Set<GroupStore.ExtentRef> unreadable = new LinkedHashSet<>();
 
+    private boolean hasInlineCounts;
     private long logicalBytes;
     private long storedBytes;
     private long hiddenEntries;
@@ -53,6 +60,11 @@ final class ReferenceCheck {
     private long borrowedExtents;
 
     ReferenceCheck(KeyValueReader reader, Volume volume) {
+        this(reader, volume, MAX_COUNTS);
+    }
+
+    ReferenceCheck(KeyValueReader reader, Volume volume, int maxCounts) {
+        this.maxCounts = maxCounts;
         this.reader = reader;
         this.volume = volume;
     }
@@ -60,9 +72,12 @@ final class ReferenceCheck {
     CheckReferencesResponse run() {
         VolumeUsage usage = volume.getUsage();
         int passes =
-                1 + (int) ((usage.getExtents() + volume.getSharedInline() + volume.getBorrowedExtents()) / MAX_COUNTS);
-        for (int pass = 0; pass < passes; pass++) {
-            compareCounts(pass, passes);
+                1 + (int) ((usage.getExtents() + volume.getSharedInline() + volume.getBorrowedExtents()) / maxCounts);
+        long[] sums = sumCounts(passes);
+        for (int pass = 0; pass < passes && result.getFaultsCount() < MAX_FAULTS; pass++) {
+            if (sums[pass] != 0) {
+                compareCounts(pass, passes);
+            }
         }
         forEachReference(this::checkBytes);
         if (!damaged.isEmpty()) {
@@ -104,55 +119,85 @@ final class ReferenceCheck {
         }
     }
 
-    /** Compares the counts of those extents whose ids fall into this pass. */
+    /** Returns for each part a sum that is zero if its counts are right. Also adds up the usage of extents. */
+    private long[] sumCounts(int parts) {
+        long[] sums = new long[parts];
+        ObjIntConsumer<ExtentId> add = (id, count) -> sums[partOf(id, parts)] += count * hash(id);
+        forEachCount((id, record) -> {
+            add.accept(id, record.references());
+            storedBytes += record.length();
+            hasInlineCounts |= StoreLimits.isInlineId(id.low);
+            if (!StoreLimits.isInlineId(id.low)) {
+                result.setExtents(result.getExtents() + 1);
+                outdatedExtents += record.form().getRevision() == volume.getFormRevision() ? 0 : 1;
+            }
+        });
+        forEachBorrowed((id, loan) -> {
+            add.accept(id, loan.references());
+            borrowedExtents++;
+            if (reader.get(Family.REFS, Keys.extent(loan.lender(), id.high, id.low)) == null) {
+                fault(
+                        "extent %016x%016x is borrowed from volume %d, which does not have it",
+                        id.high, id.low, loan.lender());
+            }
+        });
+        forEachLent(id -> {
+            add.accept(id, -1);
+            lentExtents++;
+        });
+        forEachReference(extent -> {
+            if (extent.getHole()) {
+                return;
+            }
+            if (!extent.getInline() || hasCount(extent)) {
+                add.accept(new ExtentId(extent.getIdHigh(), extent.getIdLow()), -1);
+            } else {
+                storedBytes += extent.getStoredLength();
+            }
+        });
+        return sums;
+    }
+
+    private static long hash(ExtentId id) {
+        return Hashing.murmur3_128()
+                .newHasher()
+                .putLong(id.high)
+                .putLong(id.low)
+                .hash()
+                .asLong();
+    }
+
+    /** An inline extent has a count only if it is shared or borrowed. */
+    private boolean hasCount(Extent inline) {
+        return (hasInlineCounts && record(Family.REFS, inline) != null)
+                || (borrowedExtents > 0
+                        && reader.get(
+                                        Family.REFS,
+                                        Keys.extent(
+                                                Keys.borrower(volume.getId()), inline.getIdHigh(), inline.getIdLow()))
+                                != null);
+    }
+
+    /** Names the wrong counts of those extents whose ids fall into this pass. */
     private void compareCounts(int pass, int passes) {
         Map<ExtentId, Integer> counts = new HashMap<>();
-        try (Cursor cursor = reader.range(Family.REFS, Keys.from(volume.getId()), Keys.to(volume.getId()))) {
-            for (; cursor.valid(); cursor.next()) {
-                ByteBuffer key = ByteBuffer.wrap(cursor.key());
-                ExtentId id = new ExtentId(key.getLong(8), key.getLong(16));
-                if (isIn(pass, passes, id)) {
-                    ExtentRecord record = ExtentRecord.parse(cursor.value());
-                    counts.put(id, record.references());
-                    storedBytes += record.length();
-                    if (!StoreLimits.isInlineId(id.low)) {
-                        result.setExtents(result.getExtents() + 1);
-                        outdatedExtents += record.form().getRevision() == volume.getFormRevision() ? 0 : 1;
-                    }
-                }
+        forEachCount((id, record) -> {
+            if (partOf(id, passes) == pass) {
+                counts.put(id, record.references());
             }
-        }
-        if (volume.getBorrowedExtents() > 0) {
-            long own = Keys.borrower(volume.getId());
-            forEachLoan(own, own + 1, (id, loan) -> {
-                if (isIn(pass, passes, id)) {
-                    counts.merge(id, loan.references(), Integer::sum);
-                    borrowedExtents++;
-                    if (reader.get(Family.REFS, Keys.extent(loan.lender(), id.high, id.low)) == null) {
-                        fault(
-                                "extent %016x%016x is borrowed from volume %d, which does not have it",
-                                id.high, id.low, loan.lender());
-                    }
-                }
-            });
-        }
-        if (volume.getLentExtents() > 0) {
-            // Each loan is one reference, whatever the borrower's entries are.
-            forEachLoan(Keys.borrower(0), Long.MIN_VALUE, (id, loan) -> {
-                if (loan.lender() == volume.getId() && isIn(pass, passes, id)) {
-                    lentExtents++;
-                    counts.computeIfPresent(id, (each, count) -> count - 1);
-                }
-            });
-        }
+        });
+        forEachBorrowed((id, loan) -> {
+            if (partOf(id, passes) == pass) {
+                counts.merge(id, loan.references(), Integer::sum);
+            }
+        });
+        forEachLent(id -> counts.computeIfPresent(id, (each, count) -> count - 1));
         forEachReference(extent -> {
             ExtentId id = new ExtentId(extent.getIdHigh(), extent.getIdLow());
-            if (!extent.getHole() && isIn(pass, passes, id)) {
+            if (!extent.getHole() && partOf(id, passes) == pass) {
                 Integer left = counts.computeIfPresent(id, (each, count) -> count - 1);
                 if (left == null && !extent.getInline()) {
                     fault("an entry refers to extent %016x%016x, which has no reference count", id.high, id.low);
-                } else if (left == null) {
-                    storedBytes += extent.getStoredLength();
                 }
             }
         });
@@ -163,6 +208,33 @@ final class ReferenceCheck {
                         id.high, id.low, Math.abs(left), left > 0 ? "high" : "low");
             }
         });
+    }
+
+    private void forEachCount(BiConsumer<ExtentId, ExtentRecord> visitor) {
+        try (Cursor cursor = reader.range(Family.REFS, Keys.from(volume.getId()), Keys.to(volume.getId()))) {
+            for (; cursor.valid(); cursor.next()) {
+                ByteBuffer key = ByteBuffer.wrap(cursor.key());
+                visitor.accept(new ExtentId(key.getLong(8), key.getLong(16)), ExtentRecord.parse(cursor.value()));
+            }
+        }
+    }
+
+    private void forEachBorrowed(BiConsumer<ExtentId, BorrowedExtents.Loan> visitor) {
+        if (volume.getBorrowedExtents() > 0) {
+            long own = Keys.borrower(volume.getId());
+            forEachLoan(own, own + 1, visitor);
+        }
+    }
+
+    /** Each loan is one reference, whatever the borrower's entries are. */
+    private void forEachLent(Consumer<ExtentId> visitor) {
+        if (volume.getLentExtents() > 0) {
+            forEachLoan(Keys.borrower(0), Long.MIN_VALUE, (id, loan) -> {
+                if (loan.lender() == volume.getId()) {
+                    visitor.accept(id);
+                }
+            });
+        }
     }
 
     /** Visits extents that volumes have borrowed. @param from, to range of {@link Keys#borrower} */
@@ -176,8 +248,8 @@ final class ReferenceCheck {
         }
     }
 
-    private static boolean isIn(int pass, int passes, ExtentId id) {
-        return Long.remainderUnsigned(id.high ^ id.low, passes) == pass;
+    private static int partOf(ExtentId id, int parts) {
+        return (int) Long.remainderUnsigned(id.high ^ id.low, parts);
     }
 
     private void countEntry(Family family, Entry entry) {

@@ -2,7 +2,9 @@ package io.moorage.node.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.reflect.Reflection;
 import io.moorage.node.kv.Family;
+import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.store.record.ExtentRecord;
 import io.moorage.node.store.record.Keys;
@@ -14,9 +16,13 @@ import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentList;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.Result;
+import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Finds references and counts that differ. That it finds nothing else, the property tests of the store show. */
 class ReferenceCheckTest {
@@ -59,6 +65,44 @@ class ReferenceCheckTest {
                         "an entry refers to extent 00000000000000010000010000000000, which has no reference count",
                         "the volume has 1 extents, and its counter says 2",
                         "the volume has 5 stored bytes, and its counter says 10");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 400})
+    void entriesAreReadAgainOnlyForAPartWithAWrongCount(int files) {
+        SingleVolume group = new SingleVolume(records, 3);
+        for (int i = 1; i <= files; i++) {
+            ExtentList.Builder extents = ExtentList.newBuilder().setOpenedAtMs(Long.MAX_VALUE);
+            extents.addExtentsBuilder()
+                    .setIdHigh(i)
+                    .setIdLow(1L << 40)
+                    .setLength(5)
+                    .setStoredLength(5);
+            group.apply(Command.newBuilder()
+                    .setPut(Put.newBuilder()
+                            .setKey("file-" + i)
+                            .setContent(Content.newBuilder().setStored(extents))));
+        }
+        Volume volume = group.store.view().volumes().get(0);
+        AtomicInteger passes = new AtomicInteger();
+        KeyValueReader counting = Reflection.newProxy(KeyValueReader.class, (proxy, method, arguments) -> {
+            passes.addAndGet(arguments[0] == Family.HEAD ? 1 : 0);
+            return method.invoke(records, arguments);
+        });
+        assertThat(new ReferenceCheck(counting, volume, 10).run().getFaultsList())
+                .isEmpty();
+        assertThat(passes.getAndSet(0)).isEqualTo(3);
+
+        // The errors cancel out in the total of all counts.
+        write(
+                Keys.extent(volume.getId(), 1, 1L << 40),
+                ExtentRecord.local(2, 5, 0).toBytes());
+        write(
+                Keys.extent(volume.getId(), 2 + files / 10, 1L << 40),
+                ExtentRecord.local(0, 5, 0).toBytes());
+        assertThat(new ReferenceCheck(counting, volume, 10).run().getFaultsList())
+                .hasSize(2);
+        assertThat(passes.get()).isEqualTo(4);
     }
 
     private void write(byte[] key, byte[] value) {
