@@ -21,6 +21,7 @@ import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.ScrubInfo;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.ToDoubleFunction;
@@ -30,8 +31,10 @@ final class NodeMetrics implements MeterBinder {
     private final RaftHost raft;
     private final DiskSpace space;
     private final Scrubber scrubber;
+    private final IoMetrics io;
 
-    NodeMetrics(RaftHost raft, DiskSpace space, Scrubber scrubber) {
+    NodeMetrics(RaftHost raft, DiskSpace space, Scrubber scrubber, Path data) {
+        this.io = new IoMetrics(Path.of("/"), data);
         this.raft = raft;
         this.space = space;
         this.scrubber = scrubber;
@@ -39,6 +42,7 @@ final class NodeMetrics implements MeterBinder {
 
     @Override
     public void bindTo(MeterRegistry registry) {
+        io.bindTo(registry);
         Gauge.builder("moorage.disk.free.bytes", space, DiskSpace::freeBytes)
                 .description("free space of the disk")
                 .register(registry);

@@ -145,7 +145,7 @@ public final class StorageNode implements AutoCloseable {
                     config.scrub().bytesPerSecond(),
                     new ScrubInterval(config.scrub().interval(), identity.id(), directory.createdMs()),
                     clock));
-            metrics = new NodeMetrics(raft, space, scrubber);
+            metrics = new NodeMetrics(raft, space, scrubber, directory.root());
             part(new Housekeeping(raft, peers, space, checkpoints, config, directory))
                     .start();
             scrubber.begin();
