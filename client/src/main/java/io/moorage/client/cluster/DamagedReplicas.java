@@ -45,8 +45,9 @@ public record DamagedReplicas(GroupSnapshot group) {
         List<String> members = memberIds();
         List<String> damaged =
                 members.stream().filter(id -> log(id).isPresent()).toList();
-        long voting =
-                members.stream().filter(id -> group.is(ReplicaHealth.VOTING, id)).count();
+        long voting = members.stream()
+                .filter(id -> group.is(ReplicaHealth.VOTING, id))
+                .count();
         if (members.size() < 2 || 2 * voting > members.size() || voting + damaged.size() < members.size()) {
             return Optional.empty();
         }

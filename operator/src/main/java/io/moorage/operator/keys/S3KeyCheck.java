@@ -74,8 +74,9 @@ public final class S3KeyCheck {
         /** Names a volume with objects whose key is lost; empty if none is known. */
         public Optional<String> problem() {
             return Optional.ofNullable(lostKeys.firstEntry())
-                    .map(first -> "volume " + first.getKey() + " has objects that cannot be decrypted, which `moorage fsck "
-                            + first.getKey() + "` names: " + first.getValue());
+                    .map(first ->
+                            "volume " + first.getKey() + " has objects that cannot be decrypted, which `moorage fsck "
+                                    + first.getKey() + "` names: " + first.getValue());
         }
     }
 

@@ -117,7 +117,7 @@ final class VolumeStatusAssembler {
                 Moorage.PROGRESSING,
                 assessment.progressing().isPresent(),
                 assessment.progressing().orElse(StatusConditions.IDLE));
-        Optional<Explanation> degraded = 
+        Optional<Explanation> degraded =
                 join(join(assessment.degraded(), lostKey), scheduleMistake(volume, cluster, now));
         if (degraded.isPresent()) {
             conditions.set(Moorage.DEGRADED, true, degraded.get());

@@ -20,7 +20,8 @@ final class Administrator {
     private static final Pattern MOVE_AWAY = Pattern.compile("(/[^\\s`,;:]+)[^/\\n]*(?:[Mm]ove it away|[Dd]elete it)");
     private static final Pattern RESTART =
             Pattern.compile("(?i)restart (the|this) (storage )?(node|server)|start (it )?again|a restart of");
-    private static final Pattern RECOVER = Pattern.compile("`moorage (recover [^`]+)`, and repeat it with --accept-data-loss");
+    private static final Pattern RECOVER =
+            Pattern.compile("`moorage (recover [^`]+)`, and repeat it with --accept-data-loss");
 
     private final Site site;
     private int starts;

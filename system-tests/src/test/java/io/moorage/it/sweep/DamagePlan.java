@@ -74,7 +74,8 @@ final class DamagePlan {
         Map<FileKind, List<Path>> files = FileKind.survey(template.site.root);
         if (moment == Moment.RUNNING) {
             // Writing to a loaded library changes the code of the process, which a failing disk does not do.
-            files.values().forEach(paths -> paths.removeIf(file -> file.toString().endsWith(".so")));
+            files.values()
+                    .forEach(paths -> paths.removeIf(file -> file.toString().endsWith(".so")));
             files.values().removeIf(List::isEmpty);
         }
         if (reach != Reach.ONE_COPY) {

@@ -121,7 +121,11 @@ class ClusterCertificatesTest {
     @SuppressWarnings("unchecked")
     private CertificateRound round(Instant now) {
         return certificates.reconcile(
-                cluster, List.of(), ClusterCertificates.FormerKeyUse.NEW_CLUSTER, (Context<StorageCluster>) TestContext.of(kubernetes.client()), now);
+                cluster,
+                List.of(),
+                ClusterCertificates.FormerKeyUse.NEW_CLUSTER,
+                (Context<StorageCluster>) TestContext.of(kubernetes.client()),
+                now);
     }
 
     private void writeAuthority() {

@@ -96,7 +96,8 @@ class DefaultS3KeyTest {
         for (int round = 0; round < 3; round++) {
             Optional<String> copy = lines;
             DefaultS3Key.keep(cluster, kubernetes.client(), Optional::empty, NEW_CLUSTER, problems);
-            Optional<String> joined = DefaultS3Key.keep(cluster, kubernetes.client(), () -> copy, NEW_CLUSTER, problems);
+            Optional<String> joined =
+                    DefaultS3Key.keep(cluster, kubernetes.client(), () -> copy, NEW_CLUSTER, problems);
             assertThat(DefaultS3Key.keep(cluster, kubernetes.client(), () -> joined, NEW_CLUSTER, problems))
                     .isEqualTo(joined);
             List<String> stored = KeySources.clusterKeys(kubernetes.client(), cluster);

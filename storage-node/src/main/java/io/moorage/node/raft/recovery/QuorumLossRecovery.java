@@ -110,40 +110,39 @@ public final class QuorumLossRecovery {
     }
 
     private UUID recoverRunning(UUID group, Collection<String> excluded) throws IOException {
-            UUID successor = SupersededGroups.successorId(group, groups.nodeId());
-            Optional<Succession> earlier = superseded.successionOf(group);
-            if (earlier.isPresent()) {
-                if (!earlier.get().isLocal()) {
-                    throw unsafe(
-                            group, "it was superseded by group " + earlier.get().successor() + ", from another member");
-                }
-                openSuccessor(earlier.get());
-                return successor;
+        UUID successor = SupersededGroups.successorId(group, groups.nodeId());
+        Optional<Succession> earlier = superseded.successionOf(group);
+        if (earlier.isPresent()) {
+            if (!earlier.get().isLocal()) {
+                throw unsafe(
+                        group, "it was superseded by group " + earlier.get().successor() + ", from another member");
             }
-            RaftServer.Division division = groups.division(group);
-            Replica replica = groups.replica(group);
-            requireWorking(group, division, replica);
-            RaftConfiguration members = division.getRaftConf();
-            requireNoMajority(
-                    group,
-                    members.getCurrentPeers(),
-                    members.getPreviousPeers(),
-                    groups.status(group).info(),
-                    excluded);
-            long index = Math.max(
-                    division.getRaftLog().getNextIndex(),
-                    replica.store().position().index() + 1);
-            LOG.warn("group {}: superseding it by group {}, with this node as the only member", group, successor);
-            stopped.stop(group, "it becomes group " + successor);
-            Succession succession = new Succession(group, successor, index);
-            try {
-                superseded.record(succession);
-            } catch (IOException e) {
-                stopped.open(group);
-                throw e;
-            }
-            openSuccessor(succession);
+            openSuccessor(earlier.get());
             return successor;
+        }
+        RaftServer.Division division = groups.division(group);
+        Replica replica = groups.replica(group);
+        requireWorking(group, division, replica);
+        RaftConfiguration members = division.getRaftConf();
+        requireNoMajority(
+                group,
+                members.getCurrentPeers(),
+                members.getPreviousPeers(),
+                groups.status(group).info(),
+                excluded);
+        long index = Math.max(
+                division.getRaftLog().getNextIndex(), replica.store().position().index() + 1);
+        LOG.warn("group {}: superseding it by group {}, with this node as the only member", group, successor);
+        stopped.stop(group, "it becomes group " + successor);
+        Succession succession = new Succession(group, successor, index);
+        try {
+            superseded.record(succession);
+        } catch (IOException e) {
+            stopped.open(group);
+            throw e;
+        }
+        openSuccessor(succession);
+        return successor;
     }
 
     /**
@@ -189,7 +188,8 @@ public final class QuorumLossRecovery {
             ReplicaInfo own,
             Collection<String> excluded) {
         Map<String, Member> members = new TreeMap<>();
-        Iterables.concat(previous, current).forEach(peer -> members.put(peer.getId().toString(), RatisClient.member(peer)));
+        Iterables.concat(previous, current)
+                .forEach(peer -> members.put(peer.getId().toString(), RatisClient.member(peer)));
         if (!members.containsKey(groups.nodeId())) {
             throw unsafe(group, "this node is not one of its members " + members.keySet());
         }
