@@ -51,8 +51,11 @@ final class DirectoryParts {
                             + ", which has the buckets, users and settings, is missing or older"
                             + " than the stored data. Put a complete copy of the directory in place. Or create the file "
                             + node.resolve("accept-loss")
-                            + ", and start: the server continues with the resources and keys that are left in "
-                            + LocalKubernetes.logCopy(directory)
+                            + ", and start: the server continues "
+                            + (Files.exists(LocalKubernetes.logCopy(directory))
+                                    ? "with the resources and keys that are left in "
+                                            + LocalKubernetes.logCopy(directory)
+                                    : "without them, because their copy is gone too")
                             + ". If buckets are missing then, create them again at once: they get their data back");
         }
         if (version < floor || floor == 0) {

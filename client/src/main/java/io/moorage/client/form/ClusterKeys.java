@@ -152,7 +152,7 @@ public final class ClusterKeys {
     }
 
     private static String secretOf(String name) {
-        return name.equals(DEFAULT_NAME) ? "CLUSTER-s3-default-key" : "CLUSTER-s3-encryption";
+        return "whose name ends with " + (name.equals(DEFAULT_NAME) ? "-s3-default-key" : "-s3-encryption");
     }
 
     /** Name of the key that encrypts; empty: there is no key. */

@@ -385,6 +385,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         String uid = round.cluster.getMetadata().getUid();
         S3KeyCheck check = s3KeyCheck(round.cluster);
         S3KeyCheck.Verdict known = check.verdict();
+        round.keysChange |= known.isSearching();
         known.problem().ifPresent(problem -> round.report(events, Moorage.S3_KEY_LOST, problem));
         if (round.isUpdating()) {
             // Nodes of earlier releases list no keys of objects.

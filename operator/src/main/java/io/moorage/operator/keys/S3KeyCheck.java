@@ -64,8 +64,9 @@ public final class S3KeyCheck {
      *
      * @param lostKeys why objects cannot be decrypted, by the name of their volume
      * @param mayDrawDefaultKey whether the Secrets have no default key, and no object needs one
+     * @param isSearching whether the last step has advanced the search without ending it
      */
-    public record Verdict(ImmutableSortedMap<String, String> lostKeys, boolean mayDrawDefaultKey) {
+    public record Verdict(ImmutableSortedMap<String, String> lostKeys, boolean mayDrawDefaultKey, boolean isSearching) {
         /** Returns the first volumes with objects whose key is lost. */
         public List<String> volumes() {
             return lostKeys.keySet().stream().limit(MAX_NAMED_VOLUMES).toList();
@@ -84,6 +85,7 @@ public final class S3KeyCheck {
     private Set<String> present = Set.of();
 
     private boolean isSettled;
+    private boolean hasAdvanced;
 
     /** The volumes in which no object lacks its key. */
     private final Set<String> searched = new HashSet<>();
@@ -95,7 +97,7 @@ public final class S3KeyCheck {
     private String lastVolume = "";
 
     private final Map<String, String> lostKeys = new HashMap<>();
-    private volatile Verdict verdict = new Verdict(ImmutableSortedMap.of(), false);
+    private volatile Verdict verdict = new Verdict(ImmutableSortedMap.of(), false, false);
 
     public Verdict verdict() {
         return verdict;
@@ -119,10 +121,11 @@ public final class S3KeyCheck {
             positions.clear();
         }
         boolean hasDefault = keys.find(ClusterKeys.DEFAULT_NAME).isPresent();
+        hasAdvanced = false;
         try {
             isSettled = isSettled || settle(keys, hasDefault, client, nodes);
         } finally {
-            verdict = new Verdict(ImmutableSortedMap.copyOf(lostKeys), isSettled && !hasDefault);
+            verdict = new Verdict(ImmutableSortedMap.copyOf(lostKeys), isSettled && !hasDefault, hasAdvanced && !isSettled);
         }
     }
 
@@ -202,6 +205,7 @@ public final class S3KeyCheck {
                     .withoutDataGroups()
                     .after(positions.getOrDefault(name, ""));
             Optional<String> why = findLostKey(page, keys);
+            hasAdvanced |= why.isEmpty();
             if (why.isPresent()) {
                 lostKeys.put(name, why.get());
                 due.remove(name);

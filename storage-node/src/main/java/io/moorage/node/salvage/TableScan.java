@@ -47,9 +47,16 @@ final class TableScan implements AutoCloseable {
             gaps.accept(last, table.largestKey());
             return;
         }
-        try (SstFileReaderIterator cursor = reader.newIterator(read)) {
-            cursor.seekToFirst();
-            while (true) {
+        byte[] from = new byte[0];
+        for (boolean isAfterGap = false; ; isAfterGap = true) {
+            try (SstFileReaderIterator cursor = reader.newIterator(read)) {
+                cursor.seek(from);
+                if (isAfterGap) {
+                    gaps.accept(last, cursor.isValid() ? cursor.key() : table.largestKey());
+                    if (!cursor.isValid()) {
+                        return;
+                    }
+                }
                 for (; cursor.isValid(); cursor.next()) {
                     last = cursor.key();
                     records.accept(last, cursor.value());
@@ -57,39 +64,42 @@ final class TableScan implements AutoCloseable {
                 if (succeeds(cursor::status)) {
                     return;
                 }
-                seekPastDamage(cursor, last);
-                gaps.accept(last, cursor.isValid() ? cursor.key() : table.largestKey());
-                if (!cursor.isValid()) {
-                    return;
-                }
             }
+            from = findKeyPastDamage(last);
         }
     }
 
     /** Takes keys for numbers. Doubles the distance until a seek succeeds, and then halves it, so that it finds the nearest good block. */
-    private static void seekPastDamage(SstFileReaderIterator cursor, byte[] last) {
+    private byte[] findKeyPastDamage(byte[] last) {
         int width = last.length + EXTRA_KEY_BYTES;
         BigInteger end = BigInteger.ONE.shiftLeft(Byte.SIZE * width).subtract(BigInteger.ONE);
         BigInteger bad = new BigInteger(1, Arrays.copyOf(last, width));
         BigInteger good = bad;
-        for (int bit = 0; !good.equals(end) && !seek(cursor, good, width); bit++) {
+        for (int bit = 0; !good.equals(end) && !canSeek(toKey(good, width)); bit++) {
             bad = good;
             good = bad.add(BigInteger.ONE.shiftLeft(bit)).min(end);
         }
         while (good.subtract(bad).bitLength() > 1) {
             BigInteger middle = good.add(bad).shiftRight(1);
-            if (seek(cursor, middle, width)) {
+            if (canSeek(toKey(middle, width))) {
                 good = middle;
             } else {
                 bad = middle;
             }
         }
-        seek(cursor, good, width);
+        return toKey(good, width);
     }
 
-    private static boolean seek(SstFileReaderIterator cursor, BigInteger key, int width) {
-        cursor.seek(Arrays.copyOfRange(key.setBit(Byte.SIZE * width).toByteArray(), 1, width + 1));
-        return succeeds(cursor::status);
+    private static byte[] toKey(BigInteger number, int width) {
+        return Arrays.copyOfRange(number.setBit(Byte.SIZE * width).toByteArray(), 1, width + 1);
+    }
+
+    /** Takes a new iterator, because one that has met a damaged block can report that error for the next block too. */
+    private boolean canSeek(byte[] key) {
+        try (SstFileReaderIterator cursor = reader.newIterator(read)) {
+            cursor.seek(key);
+            return succeeds(cursor::status);
+        }
     }
 
     private static boolean succeeds(Call call) {

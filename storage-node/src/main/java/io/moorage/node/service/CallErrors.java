@@ -4,6 +4,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.moorage.node.extent.ExtentException;
+import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.LostContent;
 import io.moorage.node.store.command.Refusal;
@@ -63,6 +64,13 @@ final class CallErrors {
                     .setCode(ErrorCode.ERROR_CODE_CORRUPT)
                     .setMessage(thrown.getMessage())
                     .setNotApplied(true)
+                    .build();
+        }
+        if (thrown instanceof StoreIoException unreadable && unreadable.isDamage()) {
+            return ErrorDetail.newBuilder()
+                    .setCode(ErrorCode.ERROR_CODE_UNAVAILABLE)
+                    .setMessage("the state of this replica is damaged, and has to be rebuilt or salvaged first; see"
+                            + " `moorage status` (" + unreadable.getMessage() + ")")
                     .build();
         }
         if (thrown instanceof RejectedExecutionException) {

@@ -19,9 +19,10 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param file relative to the site's root
  * @param bytes how many bytes were changed or removed, from {@code offset}
+ * @param size of the file before
  */
 @NullMarked
-record Damage(FileKind kind, Harm harm, Path file, long offset, long bytes) {
+record Damage(FileKind kind, Harm harm, Path file, long offset, long bytes, long size) {
     enum Harm {
         FLIP,
         ZERO,
@@ -32,6 +33,8 @@ record Damage(FileKind kind, Harm harm, Path file, long offset, long bytes) {
     }
 
     private static final int BLOCK = 4096;
+    private static final int TABLE_END_BYTES = 8192;
+    private static final int MAX_ITEMS_OF_BLOCKS = 400;
 
     /** Damages a seeded place. The zeros with which Raft logs are preallocated are left out. */
     static Damage inflict(Template template, FileKind kind, Harm harm, Path file, SplittableRandom random)
@@ -63,7 +66,7 @@ record Damage(FileKind kind, Harm harm, Path file, long offset, long bytes) {
             return switch (harm) {
                 case FLIP -> {
                     DiskDamage.flipBit(path, offset);
-                    yield new Damage(kind, harm, file, offset, 1);
+                    yield new Damage(kind, harm, file, offset, 1, size);
                 }
                 case ZERO -> {
                     long from = offset / BLOCK * BLOCK;
@@ -72,15 +75,15 @@ record Damage(FileKind kind, Harm harm, Path file, long offset, long bytes) {
                             harm,
                             file,
                             from,
-                            channel.write(ByteBuffer.allocate((int) Math.min(BLOCK, size - from)), from));
+                            channel.write(ByteBuffer.allocate((int) Math.min(BLOCK, size - from)), from), size);
                 }
                 case CUT -> {
                     channel.truncate(offset);
-                    yield new Damage(kind, harm, file, offset, size - offset);
+                    yield new Damage(kind, harm, file, offset, size - offset, size);
                 }
                 case DELETE -> {
                     Files.delete(path);
-                    yield new Damage(kind, harm, file, 0, size);
+                    yield new Damage(kind, harm, file, 0, size, size);
                 }
                 case AGE -> {
                     Path earlier = template.earlier.resolve(file);
@@ -88,7 +91,7 @@ record Damage(FileKind kind, Harm harm, Path file, long offset, long bytes) {
                             ? Files.readAllBytes(earlier)
                             : new byte[0];
                     channel.truncate(0).write(ByteBuffer.wrap(content), 0);
-                    yield new Damage(kind, harm, file, 0, size);
+                    yield new Damage(kind, harm, file, 0, size, size);
                 }
             };
         }
@@ -98,7 +101,9 @@ record Damage(FileKind kind, Harm harm, Path file, long offset, long bytes) {
     boolean explains(Collection<Item> lost, Map<String, String> groups) {
         return switch (kind.cost) {
             case TRIFLE, NOTHING -> lost.isEmpty();
-            case RECORDS -> lost.stream().allMatch(item -> file.toString().contains(groups.get(item.volume())));
+            case RECORDS ->
+                lost.stream().allMatch(item -> file.toString().contains(groups.get(item.volume())))
+                        && (!hitsOnlyBlocks() || lost.size() <= MAX_ITEMS_OF_BLOCKS);
             // The damaged range may touch one content at each end. All others must fit into it.
             case CONTENTS ->
                 lost.stream().collect(Collectors.toMap(Item::content, Item::size, Math::max)).values().stream()
@@ -108,6 +113,11 @@ record Damage(FileKind kind, Harm harm, Path file, long offset, long bytes) {
                                 .sum()
                         <= bytes;
         };
+    }
+
+    /** Whether the damage lies within two data blocks of a table. A table ends with its filter, index and footer. */
+    private boolean hitsOnlyBlocks() {
+        return kind == FileKind.TABLE && bytes <= BLOCK && offset + bytes + TABLE_END_BYTES < size;
     }
 
     @Override

@@ -42,6 +42,9 @@ final class Filling {
     private static final int SMALL = 20_000;
     private static final int LARGE = 200_000;
 
+    /** With so many names, a table of RocksDB has about ten blocks. */
+    private static final int MANY = 1000;
+
     /** Smaller extents keep their copies. */
     private static final int CODED = 300_000;
 
@@ -163,6 +166,9 @@ final class Filling {
                     add(Item.file(volume, "large/" + i + suffix, volume.equals("coded") ? CODED : LARGE));
                 }
             }
+        }
+        for (int i = 0; generation == 0 && site.layout == Layout.SERVE && i < MANY; i++) {
+            add(Item.file("notes", "many/" + (MANY + i), 10));
         }
         add(Item.file("shared", "large/0" + suffix, LARGE).at("shared", "twin" + suffix));
         List<Item> replaced = new ArrayList<>();

@@ -31,6 +31,8 @@ final class Oracle {
     /** A read of lost bytes fails only after the server's retries, so reads run side by side. */
     private static final int READERS = 12;
 
+    private static final int NAMED_BY_FSCK = 100;
+
     private static final Pattern RANGE = Pattern.compile("names from (the first|\\S+) to (the last|\\S+)");
 
     private final Site site;
@@ -96,7 +98,8 @@ final class Oracle {
             lost.addAll(failing.keySet());
             for (Item item : items) {
                 boolean isNamed = names(list.text(), item);
-                if (isNamed != names(fsck.text(), item)) {
+                // fsck names only the first lost files.
+                if (names(fsck.text(), item) ? !isNamed : isNamed && list.text().lines().count() <= NAMED_BY_FSCK) {
                     return "only one of them names " + item + ": " + fsck.text() + list.text();
                 }
                 if (isNamed) {

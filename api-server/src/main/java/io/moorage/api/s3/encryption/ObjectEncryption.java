@@ -124,8 +124,8 @@ public final class ObjectEncryption {
                 .get()
                 .current()
                 .orElseThrow(() -> S3Exception.notImplemented(
-                        "Server-side encryption with a key of the cluster needs one: set s3.encryption-keys-file of the API server,"
-                                + " use an encrypted volume, or encrypt with a key of your own (SSE-C)."));
+                        "Server-side encryption with a key of the cluster needs one; `moorage status` says if the default key is lost."
+                                + " Otherwise set s3.encryption-keys-file of the API server, use an encrypted volume, or encrypt with a key of your own (SSE-C)."));
         String name = keyId.map(id -> id.substring(id.lastIndexOf('/') + 1)).orElse(first);
         if (clusterKeys.get().find(name).isEmpty()) {
             throw new S3Exception(
@@ -326,7 +326,7 @@ public final class ObjectEncryption {
                 .orElseThrow(() -> new S3Exception(
                         S3ErrorCode.SERVICE_UNAVAILABLE,
                         "The object is encrypted with the cluster's key '" + info.keyId()
-                                + "', which this server lacks: add it to s3.encryption-keys-file."));
+                                + "', which this server lacks: put it back into its Secret, or into s3.encryption-keys-file."));
     }
 
     /**
