@@ -125,7 +125,8 @@ public final class S3KeyCheck {
         try {
             isSettled = isSettled || settle(keys, hasDefault, client, nodes);
         } finally {
-            verdict = new Verdict(ImmutableSortedMap.copyOf(lostKeys), isSettled && !hasDefault, hasAdvanced && !isSettled);
+            verdict = new Verdict(
+                    ImmutableSortedMap.copyOf(lostKeys), isSettled && !hasDefault, hasAdvanced && !isSettled);
         }
     }
 

@@ -57,8 +57,8 @@ class TableScanTest {
             try (TableScan scan = new TableScan(table)) {
                 scan.run(
                         (key, value) -> lost.remove(new String(key, UTF_8)),
-                        (first, last) ->
-                                inGaps.addAll(keys.subSet(new String(first, UTF_8), true, new String(last, UTF_8), true)));
+                        (first, last) -> inGaps.addAll(
+                                keys.subSet(new String(first, UTF_8), true, new String(last, UTF_8), true)));
             }
 
             assertThat(lost).as("trial %d", trial).hasSizeBetween(1, flips * MAX_KEYS_OF_A_BLOCK);

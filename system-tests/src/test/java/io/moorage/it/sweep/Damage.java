@@ -75,7 +75,8 @@ record Damage(FileKind kind, Harm harm, Path file, long offset, long bytes, long
                             harm,
                             file,
                             from,
-                            channel.write(ByteBuffer.allocate((int) Math.min(BLOCK, size - from)), from), size);
+                            channel.write(ByteBuffer.allocate((int) Math.min(BLOCK, size - from)), from),
+                            size);
                 }
                 case CUT -> {
                     channel.truncate(offset);

@@ -99,7 +99,9 @@ final class Oracle {
             for (Item item : items) {
                 boolean isNamed = names(list.text(), item);
                 // fsck names only the first lost files.
-                if (names(fsck.text(), item) ? !isNamed : isNamed && list.text().lines().count() <= NAMED_BY_FSCK) {
+                if (names(fsck.text(), item)
+                        ? !isNamed
+                        : isNamed && list.text().lines().count() <= NAMED_BY_FSCK) {
                     return "only one of them names " + item + ": " + fsck.text() + list.text();
                 }
                 if (isNamed) {

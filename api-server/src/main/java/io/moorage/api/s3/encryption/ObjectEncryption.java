@@ -123,9 +123,10 @@ public final class ObjectEncryption {
         String first = clusterKeys
                 .get()
                 .current()
-                .orElseThrow(() -> S3Exception.notImplemented(
-                        "Server-side encryption with a key of the cluster needs one; `moorage status` says if the default key is lost."
-                                + " Otherwise set s3.encryption-keys-file of the API server, use an encrypted volume, or encrypt with a key of your own (SSE-C)."));
+                .orElseThrow(
+                        () -> S3Exception.notImplemented(
+                                "Server-side encryption with a key of the cluster needs one; `moorage status` says if the default key is lost."
+                                        + " Otherwise set s3.encryption-keys-file of the API server, use an encrypted volume, or encrypt with a key of your own (SSE-C)."));
         String name = keyId.map(id -> id.substring(id.lastIndexOf('/') + 1)).orElse(first);
         if (clusterKeys.get().find(name).isEmpty()) {
             throw new S3Exception(
@@ -323,10 +324,11 @@ public final class ObjectEncryption {
         return clusterKeys
                 .get()
                 .find(info.keyId())
-                .orElseThrow(() -> new S3Exception(
-                        S3ErrorCode.SERVICE_UNAVAILABLE,
-                        "The object is encrypted with the cluster's key '" + info.keyId()
-                                + "', which this server lacks: put it back into its Secret, or into s3.encryption-keys-file."));
+                .orElseThrow(
+                        () -> new S3Exception(
+                                S3ErrorCode.SERVICE_UNAVAILABLE,
+                                "The object is encrypted with the cluster's key '" + info.keyId()
+                                        + "', which this server lacks: put it back into its Secret, or into s3.encryption-keys-file."));
     }
 
     /**
