@@ -93,10 +93,10 @@ public final class StoreFormat {
     public static final int UNNAMED_QUOTA = 16;
 
     /** A page of a recursive delete continues after the previous one. */
-    public static final int DELETE_CURSOR = 16;
+    public static final int DELETE_CURSOR = 17;
 
     /** The newest format that this build supports. */
-    public static final int NEWEST = 16;
+    public static final int NEWEST = 17;
 
     private StoreFormat() {}
 }

@@ -31,18 +31,21 @@ class IoMetricsTest {
                   eth0: 10 1 0 0 0 0 0 0 20 1
                   eth1:100 1 0 0 0 0 0 0 200 1
                 """);
-        assertThat(Stream.of(
-                                "disk.reads",
-                                "disk.read.bytes",
-                                "disk.writes",
-                                "disk.written.bytes",
-                                "network.received.bytes",
-                                "network.sent.bytes")
-                        .map(name -> registry.get("moorage." + name)
-                                .functionCounter()
-                                .count()))
-                .containsExactly(1.0, 3.0 * 512, 5.0, 7.0 * 512, 110.0, 220.0);
-        Reference.reachabilityFence(metrics);
+        try {
+            assertThat(Stream.of(
+                                    "disk.reads",
+                                    "disk.read.bytes",
+                                    "disk.writes",
+                                    "disk.written.bytes",
+                                    "network.received.bytes",
+                                    "network.sent.bytes")
+                            .map(name -> registry.get("moorage." + name)
+                                    .functionCounter()
+                                    .count()))
+                    .containsExactly(1.0, 3.0 * 512, 5.0, 7.0 * 512, 110.0, 220.0);
+        } finally {
+            Reference.reachabilityFence(metrics);
+        }
     }
 
     @Test

@@ -84,7 +84,7 @@ class ExtentStoreGrowthTest {
         write(count, 2 * count);
         restart();
         assertThat(store.examinedAtStart()).isZero();
-        assertThat(store.stats().liveBytes()).isEqualTo(2 * count * RECORD);
+        assertThat(store.stats().liveBytes()).isEqualTo(2L * count * RECORD);
         assertReadable(0, 2 * count, 1);
     }
 

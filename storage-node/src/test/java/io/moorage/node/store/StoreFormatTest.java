@@ -61,7 +61,8 @@ class StoreFormatTest {
         "13, 5450678180615720633",
         "14, -2738479270229264077",
         "15, 2115132335496632359",
-        "16, -7734514705786967851"
+        "16, -7734514705786967851",
+        "17, 8062239099710474729"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -83,7 +84,8 @@ class StoreFormatTest {
         "13, 2591833201543641165",
         "14, 2591833201543641165",
         "15, 8443927143530348734",
-        "16, 8443927143530348734"
+        "16, 8443927143530348734",
+        "17, -2715835637339532611"
     })
     void mountableVolumesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 8; seed++) {
@@ -99,7 +101,12 @@ class StoreFormatTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"14, 8508791535315236311", "15, -2795071555869681331", "16, -2795071555869681331"})
+    @CsvSource({
+        "14, 8508791535315236311",
+        "15, -2795071555869681331",
+        "16, -2795071555869681331",
+        "17, 105059022421640806"
+    })
     void volumesWithRulesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 20; seed++) {
             hash = 31 * hash + VolumeRulesTest.simulate(seed, storeFormat);
