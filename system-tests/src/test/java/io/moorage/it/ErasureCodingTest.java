@@ -378,10 +378,10 @@ class ErasureCodingTest {
         // Neither successor can rebuild its shard. Both must keep reporting it as missing.
         await().atMost(TIMEOUT)
                 .during(Duration.ofSeconds(3))
-                .until(() -> group(striped).replicas().values().stream()
-                                .filter(replica -> replica.hasSlot() && replica.getMissingExtents() > 0)
-                                .count()
-                        == 2);
+                .untilAsserted(() -> assertThat(group(striped).replicas().values())
+                        .as("%s", group(striped).replicas())
+                        .filteredOn(replica -> replica.hasSlot() && replica.getMissingExtents() > 0)
+                        .hasSize(2));
         assertThat(VolumeCheck.run(client, store.volume(), false).unreadableKeys())
                 .containsExactly("a");
 

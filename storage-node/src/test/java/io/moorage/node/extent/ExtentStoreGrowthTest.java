@@ -271,9 +271,9 @@ class ExtentStoreGrowthTest {
                 .array();
     }
 
-    private static byte[] data(int seed) {
+    private static byte[] data(int number) {
         byte[] data = new byte[LENGTH];
-        new Random(seed).nextBytes(data);
+        new Random(number).nextBytes(data);
         return data;
     }
 }

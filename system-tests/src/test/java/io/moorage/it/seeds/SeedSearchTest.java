@@ -29,6 +29,8 @@ class SeedSearchTest {
             "a seed does not repeat its threads",
             "CallCountTest.java",
             "it counts the calls of a fixed workload",
+            "DamageSweepIT.java",
+            "bench/damage.sh runs its rounds",
             "S3EncryptionTest.java",
             "its seeds only fill files",
             "ExtentStoreTest.java",
