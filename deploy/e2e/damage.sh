@@ -1,0 +1,88 @@
+#!/usr/bin/env bash
+# Loses both Secrets with the default key for SSE-S3, and then a repository of backups. Fails if the operator draws a new key while an
+# object needs the lost one, if the status hides the loss, or if a backup begins a new repository unasked.
+#
+# common.sh says what it needs, and has more settings. The client's curl must sign requests, as it does from version 7.75 on.
+set -euo pipefail
+home=$(cd "$(dirname "$0")/../.." && pwd)
+# shellcheck source=deploy/e2e/common.sh
+. "$home/deploy/e2e/common.sh"
+
+s3() { # PATH CURL-ARGUMENTS: prints the status
+  in_client "curl -s -m 60 -o /tmp/answer -w '%{http_code}' --cacert /credentials/ca.crt --aws-sigv4 aws:amz:us-east-1:s3 \
+    -u \$(cat /credentials/accessKeyId):\$(cat /credentials/secretAccessKey) -H x-amz-content-sha256:UNSIGNED-PAYLOAD \
+    ${2:-} https://main-api:9000/$1"
+}
+stores() { is "$(s3 "$1" '-T /work/object -H x-amz-server-side-encryption:AES256')" 200; } # PATH
+reads() { is "$(s3 "$1")" 200 && in_client 'cmp /tmp/answer /work/object'; }                # PATH
+reason() { get "$1" "{.status.conditions[?(@.type=='$2')].reason}"; }                       # RESOURCE CONDITION
+has_reason() { is "$(reason "$1" "$2")" "$3"; }
+has_key() { k get secret main-s3-default-key; }
+
+lose_key() { # The operator would restore either Secret from the other, so it must not run in between.
+  kubectl --namespace "$system" scale deployment "$release" --replicas 0 >/dev/null
+  kubectl --namespace "$system" wait pod --selector app.kubernetes.io/component=operator --for delete --timeout "${patience}s" >/dev/null
+  k delete secret main-s3-default-key main-api-tls >/dev/null
+  kubectl --namespace "$system" scale deployment "$release" --replicas 1 >/dev/null
+  wait_for "$patience" "the cluster reports the lost key" has_reason storagecluster/main Degraded S3KeyLost
+  wait_for "$patience" "the volume is not Ready" has_reason volume/photos Ready DataUnavailable
+  holds volume/backups Ready || die "the other volume is not Ready"
+  if has_key >/dev/null 2>&1; then die "the operator has drawn a new key"; fi
+  k delete pod --selector app.kubernetes.io/component=api-server >/dev/null
+  k rollout status deployment/main-api --timeout "${patience}s" >/dev/null
+  if reads photos/object >/dev/null; then die "the object is read without its key"; fi
+}
+
+backup() { # NAME
+  k apply --filename - >/dev/null <<YAML
+apiVersion: $api_version
+kind: Backup
+metadata: {name: $1}
+spec:
+  source: {volumeRef: {name: photos}}
+  repository:
+    url: s3://backups/repository
+    endpoint: https://main-api.$namespace.svc:9000
+    credentialsSecretRef: {name: client}
+    keySecretRef: {name: backup-key}
+YAML
+}
+
+step "install the operator and a cluster, and store an object with SSE-S3"
+create_namespaces
+install --set operator.replicas=1
+{ volume photos Delete; volume backups Delete; cluster | sed 's/replicas: 2/replicas: 1/; s/count: 4/count: 1/'; } |
+  k apply --filename - >/dev/null
+recovered
+for name in photos backups; do wait_for "$patience" "volume $name is Ready" volume_complete "$name" 3; done
+start_client
+in_client 'head -c 100000 /dev/urandom >/work/object'
+wait_for "$patience" "the object is stored" stores photos/object
+
+step "lose the key, and bring it back"
+get secret/main-s3-default-key '{.data.keys}' | base64 --decode >"$work/keys"
+lose_key
+say "$(get volume/photos "{.status.conditions[?(@.type=='Ready')].message}")"
+k create secret generic main-s3-default-key --from-file "$work/keys" >/dev/null
+wait_for "$patience" "the object is read again" reads photos/object
+wait_for "$patience" "the volume is Ready again" holds volume/photos Ready
+
+step "lose the key, and delete the object"
+lose_key
+equal "status of the deletion" "$(s3 photos/object '-X DELETE')" 204
+wait_for "$patience" "the operator draws a new key" has_key
+wait_for "$patience" "objects are stored again" stores photos/object
+wait_for "$patience" "the volume is Ready again" holds volume/photos Ready
+
+step "a backup fails if its repository is gone"
+k create secret generic backup-key --from-literal key=of-this-test >/dev/null
+backup first
+wait_for "$patience" "the first backup is complete" holds backups.moorage.io/first Ready
+in_client "curl -sf -o /dev/null --cacert /credentials/ca.crt -u \$(cat /credentials/accessKeyId):\$(cat /credentials/secretAccessKey) \
+  -X DELETE \"\$API/storage/volumes/backups/files/repository/?recursive=true\""
+backup second
+refused() { get backups.moorage.io/second '{.status.conditions[*].message}' | grep -i 'new-repository'; }
+wait_for "$patience" "the second backup names the missing repository" refused
+say "$(get backups.moorage.io/second "{.status.conditions[?(@.type=='Ready')].message}")"
+equal "status of the repository's config" "$(s3 backups/repository/config)" 404
+summary
