@@ -209,6 +209,12 @@ class ScrubTest {
         assertThat(VolumeCheck.run(cluster.client(), clone, false).unreadableKeys())
                 .containsExactly("large-0", "large-1", "large-2");
         assertThatThrownBy(() -> volume.unreadable("\u0001?")).hasMessageContaining("startAfter");
+
+        volume.history().createSnapshot("during", call);
+        volume.hidden().delete(upload.path() + "00001", always, call);
+        assertThat(VolumeCheck.run(cluster.client(), volume.volume(), false).unreadableElsewhere())
+                .contains(
+                        "a/film cannot be read in snapshot 'during', from the time of multipart upload " + upload.id());
     }
 
     @Test

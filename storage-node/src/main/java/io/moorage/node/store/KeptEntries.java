@@ -83,7 +83,8 @@ public final class KeptEntries {
         }
         byte[] head = Keys.entryOfVersion(record);
         long since = Keys.versionOf(record);
-        if (since == 0 || Keys.isHidden(Keys.keyBytesOfEntry(head))) {
+        boolean isHidden = since != 0 && Keys.isHidden(Keys.keyBytesOfEntry(head));
+        if (since == 0 || (isHidden && family == Family.VERSIONS)) {
             return Optional.empty();
         }
         if (family == Family.VERSIONS) {
@@ -91,9 +92,19 @@ public final class KeptEntries {
                     kept(Keys.keyOfEntry(head), ApplyContext.parseEntry(value), "the noncurrent version " + since));
         }
         HistoryRecord earlier = HistoryRecord.parse(value);
-        return earlier.wasCurrent(since) && retained.includesAny(since, earlier.replacedAt())
-                ? Optional.of(kept(Keys.keyOfEntry(head), earlier.entry(), describeStates(since, earlier.replacedAt())))
-                : Optional.empty();
+        if (!earlier.wasCurrent(since) || !retained.includesAny(since, earlier.replacedAt())) {
+            return Optional.empty();
+        }
+        String states = describeStates(since, earlier.replacedAt());
+        if (!isHidden) {
+            return Optional.of(kept(Keys.keyOfEntry(head), earlier.entry(), states));
+        }
+        // No request reads this record, but its lost bytes keep the volume from being Ready until those states are
+        // gone.
+        KeptEntry former = hidden(Keys.keyOfEntry(head), earlier.entry());
+        return Optional.of(former.toBuilder()
+                .setWhere(states + ", from the time of " + former.getWhere())
+                .build());
     }
 
     /** The key of a part is the directory of uploads, the object's key, U+0001, the id of the upload, and "/" with its own name. */

@@ -121,14 +121,16 @@ final class Administrator {
                 site.s3().deleteObject(delete -> delete.bucket(volume).key(key).versionId(id));
             }
         }
+        String uploads = site.must("volume", "unreadable", volume);
+        site.s3().listMultipartUploads(list -> list.bucket(volume)).uploads().stream()
+                .filter(upload -> uploads.contains(upload.key() + " cannot be read in multipart upload"))
+                .forEach(upload -> site.s3()
+                        .abortMultipartUpload(
+                                abort -> abort.bucket(volume).key(upload.key()).uploadId(upload.uploadId())));
+        // Snapshots keep the parts of an aborted upload.
         String left = site.must("volume", "unreadable", volume);
         site.api().snapshots(volume).list().stream()
                 .filter(snapshot -> left.contains("'" + snapshot.name() + "'"))
                 .forEach(snapshot -> site.must("snapshot", "rm", volume + "@" + snapshot.name()));
-        site.s3().listMultipartUploads(list -> list.bucket(volume)).uploads().stream()
-                .filter(upload -> left.contains(upload.key() + " cannot be read in multipart upload"))
-                .forEach(upload -> site.s3()
-                        .abortMultipartUpload(
-                                abort -> abort.bucket(volume).key(upload.key()).uploadId(upload.uploadId())));
     }
 }
