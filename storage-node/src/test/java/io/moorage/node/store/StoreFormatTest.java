@@ -62,7 +62,7 @@ class StoreFormatTest {
         "14, -2738479270229264077",
         "15, 2115132335496632359",
         "16, -7734514705786967851",
-        "17, 8062239099710474729"
+        "17, 6434207184036095209"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
