@@ -42,7 +42,7 @@ public final class ClientSession {
 
     /** One command. Close it when it will not be sent again. */
     public final class Request implements AutoCloseable {
-        private final long sequence;
+        private long sequence;
         private int uncertainAttempts;
 
         /** Those of another process. */
@@ -68,6 +68,19 @@ public final class ClientSession {
         /** Counts the last attempt as one that may have been applied; attempts that certainly were not do not count. */
         public void uncertain() {
             uncertainAttempts++;
+        }
+
+        /** Takes the next number of the session. Only for a request that certainly was not applied, and that no other process knows. */
+        void renumber() {
+            synchronized (ClientSession.this) {
+                outstanding.remove(sequence);
+                sequence = next++;
+                outstanding.add(sequence);
+            }
+        }
+
+        boolean isOf(ClientSession session) {
+            return session == ClientSession.this;
         }
 
         /** Whether an attempt of this process may have been applied, or may still be. */

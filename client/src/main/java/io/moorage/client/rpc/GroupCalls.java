@@ -80,6 +80,8 @@ public final class GroupCalls implements AutoCloseable {
     private static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long SHORT_ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    private static final int MAX_RENUMBERINGS = 5;
+
     /** How far a healthy follower can be behind its leader. */
     private static final long FOLLOWER_LAG_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -134,10 +136,23 @@ public final class GroupCalls implements AutoCloseable {
     }
 
     Result submit(GroupId group, Command command, ClientSession.Request request, CallOptions options) {
-        return CommandTraits.of(command).mayFollowRedirect()
-                ? redirects.follow(
-                        group, command.getVolumeId(), options.deadline(), at -> apply(at, command, request, options))
-                : apply(group, command, request, options);
+        for (int renumbered = 0; ; renumbered++) {
+            try {
+                return CommandTraits.of(command).mayFollowRedirect()
+                        ? redirects.follow(
+                                group, command.getVolumeId(), options.deadline(), at -> apply(at, command, request, options))
+                        : apply(group, command, request, options);
+            } catch (MoorageException e) {
+                // A group forgets the number of a request that thousands of others have overtaken, as under a heavy load.
+                if (e.code() != ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN
+                        || request.isUncertain()
+                        || !request.isOf(session(group))
+                        || renumbered == MAX_RENUMBERINGS) {
+                    throw e;
+                }
+                request.renumber();
+            }
+        }
     }
 
     ClientSession session(GroupId group) {

@@ -129,6 +129,11 @@ class GroupCallsTest {
                 RequestId request = command.getRequest();
                 if (losesAnswers && request.getSequence() % 2 == 0 && request.getAttempt() == 0) {
                     answer.getErrorBuilder().setCode(ErrorCode.ERROR_CODE_UNAVAILABLE);
+                } else if (command.getPut().getKey().equals("overtaken") && request.getSequence() <= 2) {
+                    answer.getSubmitBuilder()
+                            .getResultBuilder()
+                            .getFailureBuilder()
+                            .setCode(ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN);
                 } else if (command.getPut().getKey().equals("refused")) {
                     answer.getSubmitBuilder()
                             .getResultBuilder()
@@ -220,6 +225,25 @@ class GroupCallsTest {
                         each -> each.getPut().getKey() + " " + each.getRequest().getSequence() + "."
                                 + each.getRequest().getAttempt())
                 .containsExactly("a 1.0", "b 2.0", "refused 3.0", "d 4.0", "b 2.1", "refused 3.0", "d 4.1");
+    }
+
+    @Test
+    void aForgottenCommandGetsANewNumberOnlyIfItCertainlyWasNotApplied() {
+        nodes.get(0).losesAnswers = true;
+        List<Command.Builder> batch = Stream.of("overtaken", "overtaken")
+                .map(key -> Command.newBuilder().setPut(Put.newBuilder().setKey(key)))
+                .toList();
+        List<String> failures = new ArrayList<>();
+        new CommandBatches(calls)
+                .submit(
+                        new VolumeRef("v", GROUP, 1, Consistency.CONSISTENCY_QUORUM),
+                        batch,
+                        CallOptions.DEFAULT,
+                        (failure, index) -> failures.add(index + ": " + failure.mayHaveTakenEffect()));
+        assertThat(failures).containsExactly("1: true");
+        assertThat(nodes.get(0).commands)
+                .extracting(each -> each.getRequest().getSequence())
+                .containsExactly(1L, 2L, 1L, 3L, 2L);
     }
 
     @Test
