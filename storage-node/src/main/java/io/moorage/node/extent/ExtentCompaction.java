@@ -105,10 +105,10 @@ final class ExtentCompaction {
         }
     }
 
-    /** Returns the files that take no new extents. Their bytes are counted after that is known, so that no reservation is missed. */
+    /** Returns the settled files that take no new extents. Their bytes are counted after that is known, so that no reservation is missed. */
     private List<SpaceUsage.FileUsage> closedFiles() {
         Set<SpaceUsage.FileId> closed = usage.files().stream()
-                .filter(file -> !store.isActive(file.volume(), file.file()))
+                .filter(file -> !store.isActive(file.volume(), file.file()) && store.isSettled(file.id()))
                 .map(SpaceUsage.FileUsage::id)
                 .collect(Collectors.toSet());
         return usage.files().stream().filter(file -> closed.contains(file.id())).toList();

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
@@ -48,6 +49,9 @@ final class ExtentIndex implements IndexNotes, AutoCloseable {
     private final SpaceUsage usage;
     private final AtomicBoolean isFlushDue = new AtomicBoolean();
 
+    /** While the extents are counted anew, the counts lack those from this key on. Null at other times. Guarded by this. */
+    private byte[] countFrom;
+
     ExtentIndex(IndexDatabase db, SpaceUsage usage) {
         this.db = db;
         this.usage = usage;
@@ -82,7 +86,7 @@ final class ExtentIndex implements IndexNotes, AutoCloseable {
         }
         ExtentLocation before = get(key);
         Map<FileId, Counts> counts = new HashMap<>();
-        counts.put(file, usage.stored(file).plus(location.recordBytes(), 0));
+        counts.put(file, usage.stored(file).plus(counted(key, location), 0));
         write(counts, batch -> {
             batch.put(encode(key), location.toBytes());
             if (before != null) {
@@ -108,13 +112,18 @@ final class ExtentIndex implements IndexNotes, AutoCloseable {
             throws RocksDBException {
         FileId file = new FileId(key.volume(), at.file());
         batch.put(garbageKey(file, at.offset()), Longs.toByteArray(at.recordBytes()));
-        counts.put(file, counts.getOrDefault(file, usage.stored(file)).plus(-at.recordBytes(), at.recordBytes()));
+        counts.put(file, counts.getOrDefault(file, usage.stored(file)).plus(-counted(key, at), at.recordBytes()));
+    }
+
+    /** Returns the bytes with which an extent is in the count of its file. */
+    private long counted(ExtentKey key, ExtentLocation at) {
+        return countFrom == null || Arrays.compareUnsigned(encode(key), countFrom) < 0 ? at.recordBytes() : 0;
     }
 
     /** Removes an extent that its file lacks, and with it the {@link IndexNotes#inventoryKey inventory}. */
     synchronized void removeLost(ExtentKey key, ExtentLocation location) throws IOException {
         FileId file = new FileId(key.volume(), location.file());
-        write(Map.of(file, usage.stored(file).plus(-location.recordBytes(), 0)), batch -> {
+        write(Map.of(file, usage.stored(file).plus(-counted(key, location), 0)), batch -> {
             batch.delete(encode(key));
             batch.delete(noteKey(IndexNotes.inventoryKey()));
         });
@@ -202,9 +211,9 @@ final class ExtentIndex implements IndexNotes, AutoCloseable {
         flushSoon();
     }
 
-    /** Takes back the seal of a file that has to be read, and sets its live bytes. */
-    synchronized void unseal(FileId file, long live) throws IOException {
-        write(Map.of(file, new Counts(live, 0)), batch -> batch.delete(fileKey(SEALED, file)));
+    /** Takes back the seal of a file that has to be read. */
+    synchronized void unseal(FileId file) throws IOException {
+        write(Map.of(file, usage.stored(file)), batch -> batch.delete(fileKey(SEALED, file)));
     }
 
     private static byte[] sealValue(long length) {
@@ -220,7 +229,7 @@ final class ExtentIndex implements IndexNotes, AutoCloseable {
         db.write(batch -> batch.put(fileKey(SEALED, COUNTS_MARK), sealValue(0)));
     }
 
-    /** Forgets all that an earlier release does not keep up to date. */
+    /** Forgets all that an earlier release does not keep up to date. The counts are too low until {@link #countMore} has ended. */
     synchronized void clearCounts() throws IOException {
         db.write(batch -> {
             batch.delete(fileKey(SEALED, COUNTS_MARK));
@@ -229,6 +238,30 @@ final class ExtentIndex implements IndexNotes, AutoCloseable {
             batch.deleteRange(new byte[] {GARBAGE}, new byte[] {GARBAGE + 1});
         });
         usage.clear();
+        countFrom = new byte[] {EXTENT};
+    }
+
+    synchronized boolean isCounting() {
+        return countFrom != null;
+    }
+
+    /** Adds the next extents to the counts of their files, and shows them to a visitor. Extents may be added and freed between calls. */
+    synchronized void countMore(int limit, BiConsumer<FileId, ExtentLocation> visitor) throws IOException {
+        Map<FileId, Counts> counts = new HashMap<>();
+        List<byte[]> keys = new ArrayList<>();
+        db.scan(countFrom, new byte[] {EXTENT + 1}, (key, value) -> {
+            keys.add(key);
+            if (keys.size() > limit) {
+                return false;
+            }
+            ExtentLocation at = ExtentLocation.parse(value);
+            FileId file = new FileId(decode(key).volume(), at.file());
+            counts.put(file, counts.getOrDefault(file, usage.stored(file)).plus(at.recordBytes(), 0));
+            visitor.accept(file, at);
+            return true;
+        });
+        write(counts, batch -> {});
+        countFrom = keys.size() > limit ? keys.get(limit) : null;
     }
 
     /** Returns the highest number that a file has had, or 0. */

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,7 +31,11 @@ import org.slf4j.LoggerFactory;
  * files are sealed; new extents go to new files, so that a torn end of a file is never overwritten.
  *
  * <p><b>Counts.</b> The index stores the live bytes of each file. If the extents that a file has do not add up to them, or the file is
- * missing, only a scan of the index finds the lost extents. An index that an earlier release has written to is counted anew, by one scan.
+ * missing, only a scan of the index finds the lost extents.
+ *
+ * <p><b>After an earlier release</b>, which keeps no counts and seals files only at a start, the index is counted anew and all files since
+ * that start are read. In a large store without signs of damage, that happens in steps while the store is in use. Until then, an extent that a
+ * crash has left out of the index may count as missing, but its file is neither deleted nor punched. A restart repeats only the counting.
  *
  * <p><b>Parts of different ages.</b> A seal has the length of its file, so a file that was shortened, or replaced by another copy, is read
  * again. The number of a file is never used twice: a seal or an extent of the former file would pass for one of the new file.
@@ -48,6 +54,18 @@ final class ExtentRecovery {
 
     private static final Pattern VOLUME_NAME = Pattern.compile("[0-9a-f]{1,16}");
 
+    /** Until the index is counted, it may name missing files with higher numbers than those that exist. New files skip these numbers. */
+    private static final long NUMBERS_OF_MISSING_FILES = 1_000_000;
+
+    /** Extents that are counted while writers wait for the index. */
+    private static final int COUNTED_PAGE = 1000;
+
+    /** Numbers of extents: counted before the store opens, counted by one {@link #advance}, and read from their files by one. */
+    record Limits(int atStart, int countedAtOnce, int readAtOnce) {
+        static final Limits DEFAULT = new Limits(20_000, 500_000, 5000);
+    }
+
+    private final Limits limits;
     private final Path directory;
     private final ExtentIndex index;
     private final SpaceUsage usage;
@@ -56,37 +74,176 @@ final class ExtentRecovery {
     private final Map<FileId, Long> chainEnds = new HashMap<>();
 
     private final Set<FileId> suspects = new HashSet<>();
+    private final Set<FileId> tooShort = new HashSet<>();
+    private final Set<FileId> unread = new HashSet<>();
+    private final Set<FileId> gone = new HashSet<>();
     private final Set<Path> incomplete = new TreeSet<>();
     private long highestFile;
     private long examined;
 
-    ExtentRecovery(Path directory, ExtentIndex index, SpaceUsage usage) {
+    /** Whether {@link #advance} has work to do. */
+    private boolean isPending;
+
+    private boolean knowsUnreadFiles;
+
+    /** Files from this number on were created after the start. */
+    private long firstNewFile = Long.MAX_VALUE;
+
+    ExtentRecovery(Path directory, ExtentIndex index, SpaceUsage usage, Limits limits) {
+        this.limits = limits;
         this.directory = directory;
         this.index = index;
         this.usage = usage;
     }
 
-    /** Returns the files that lack extents which the index had, or that are missing. */
-    List<Path> run() throws IOException {
+    /** Returns the files that lack extents which the index had, or that are missing. May leave work to {@link #advance}. */
+    synchronized List<Path> run() throws IOException {
         listFiles();
         Map<FileId, Seal> seals = index.seals();
         if (!index.hasCountsMark() || !seals.values().stream().allMatch(Seal::isCounted)) {
-            recount(seals);
-            seals = index.seals();
+            index.clearCounts();
+            boolean isWhole = suspects.isEmpty() && seals.keySet().stream().allMatch(id -> fits(seals.get(id), id));
+            if (!count(isWhole ? limits.atStart() : Long.MAX_VALUE)) {
+                readLatestFiles(seals);
+                firstNewFile = Math.max(highestFile, index.highestFile()) + NUMBERS_OF_MISSING_FILES;
+                index.putHighestFile(firstNewFile - 1);
+                isPending = true;
+                return List.of();
+            }
+            sealCountedFiles();
+            index.putCountsMark();
         }
-        Set<FileId> gone = new HashSet<>(seals.keySet());
+        findUnreadFiles();
+        readFiles(Long.MAX_VALUE);
+        removeWhatIsLost();
+        return List.copyOf(incomplete);
+    }
+
+    /** Does a bounded part of the work that {@link #run} has left, while the store is in use. */
+    synchronized void advance() throws IOException {
+        if (!isPending) {
+            return;
+        }
+        if (index.isCounting()) {
+            count(limits.countedAtOnce());
+        } else if (!knowsUnreadFiles) {
+            sealCountedFiles();
+            findUnreadFiles();
+        } else if (!unread.isEmpty()) {
+            readFiles(limits.readAtOnce());
+        } else {
+            removeWhatIsLost();
+            index.putCountsMark();
+            index.flushSoon();
+            isPending = false;
+            LOG.info("{}: the extents of the earlier release are counted and checked", directory);
+        }
+    }
+
+    /** Whether the index knows all extents of a file. Only then may the file be deleted, or a part of it be taken for garbage. */
+    synchronized boolean isSettled(FileId id) {
+        return knowsUnreadFiles && !unread.contains(id);
+    }
+
+    synchronized void forgetVolume(long volume) {
+        for (Set<FileId> files : List.of(sizes.keySet(), chainEnds.keySet(), unread, gone)) {
+            files.removeIf(id -> id.volume() == volume);
+        }
+    }
+
+    /** Returns whether all extents are counted. */
+    private boolean count(long limit) throws IOException {
+        long first = examined;
+        while (index.isCounting() && examined - first < limit) {
+            index.countMore((int) Math.min(limit, COUNTED_PAGE), (id, location) -> {
+                examined++;
+                if (location.offset() + location.recordBytes() > sizes.getOrDefault(id, 0L)) {
+                    tooShort.add(id);
+                }
+            });
+        }
+        return !index.isCounting();
+    }
+
+    private boolean fits(Seal seal, FileId id) {
+        Long size = sizes.get(id);
+        return seal != null && size != null && (seal.length() == size || seal.length() == ExtentIndex.UNKNOWN_LENGTH);
+    }
+
+    /** A crash loses the latest changes of the index. So the newest files of each volume are read, up to one that adds nothing. */
+    private void readLatestFiles(Map<FileId, Seal> seals) throws IOException {
+        Set<Long> completeVolumes = new HashSet<>();
+        for (FileId id : sizes.keySet().stream()
+                .filter(id -> !seals.containsKey(id))
+                .sorted(Comparator.comparingLong(FileId::file).reversed())
+                .toList()) {
+            if (!completeVolumes.contains(id.volume()) && readFile(id) == 0) {
+                completeVolumes.add(id.volume());
+            }
+        }
+    }
+
+    /** A seal stays if its file can hold the extents that were counted. A file that these fill has no others, and need not be read. */
+    private void sealCountedFiles() throws IOException {
+        Map<FileId, Seal> seals = index.seals();
+        for (FileId id : sizes.keySet()) {
+            long live = usage.stored(id).live();
+            if (!tooShort.contains(id) && (fits(seals.get(id), id) || isPending && live == sizes.get(id))) {
+                index.sealCounted(id, sizes.get(id), live);
+            } else {
+                index.unseal(id);
+            }
+        }
+    }
+
+    private void findUnreadFiles() throws IOException {
+        Map<FileId, Seal> seals = index.seals();
+        gone.addAll(seals.keySet());
         usage.files().forEach(file -> gone.add(file.id()));
+        gone.removeIf(id -> id.file() >= firstNewFile);
         gone.forEach(id -> highestFile = Math.max(highestFile, id.file()));
         gone.removeAll(sizes.keySet());
-        if (highestFile > index.highestFile()) {
+        if (!isPending && highestFile > index.highestFile()) {
             index.putHighestFile(highestFile);
         }
         for (FileId id : sizes.keySet()) {
             Seal seal = seals.get(id);
             if (suspects.contains(id) || seal == null || seal.length() != sizes.get(id)) {
-                readFile(id);
+                unread.add(id);
             }
         }
+        knowsUnreadFiles = true;
+    }
+
+    /** Begins with the files in which most deleted bytes wait. One that cannot be read does not hold up the others. */
+    private void readFiles(long limit) throws IOException {
+        long first = examined;
+        IOException failure = null;
+        for (FileId id : byGarbage(unread)) {
+            if (examined - first >= limit) {
+                break;
+            }
+            try {
+                readFile(id);
+                unread.remove(id);
+            } catch (IOException e) {
+                failure = e;
+            }
+        }
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    private List<FileId> byGarbage(Set<FileId> files) {
+        Map<FileId, Long> garbage = new HashMap<>();
+        files.forEach(id -> garbage.put(id, usage.stored(id).garbage()));
+        return files.stream()
+                .sorted(Comparator.comparing(garbage::get).reversed())
+                .toList();
+    }
+
+    private void removeWhatIsLost() throws IOException {
         gone.stream().filter(id -> usage.stored(id).live() != 0).forEach(id -> chainEnds.put(id, 0L));
         if (!chainEnds.isEmpty()) {
             removeLostExtents();
@@ -105,11 +262,10 @@ final class ExtentRecovery {
                     "these extent files are missing or incomplete; other replicas are asked for their extents: {}",
                     incomplete);
         }
-        return List.copyOf(incomplete);
     }
 
-    /** Returns how many extents {@link #run} has looked at, in files and in scans of the index. */
-    long examined() {
+    /** Returns how many extents it has looked at, in files and in scans of the index. */
+    synchronized long examined() {
         return examined;
     }
 
@@ -135,34 +291,6 @@ final class ExtentRecovery {
                 }
             }
         }
-    }
-
-    /** Counts the live bytes of all files from the extents in the index. A seal stays if its file can hold them. */
-    private void recount(Map<FileId, Seal> seals) throws IOException {
-        index.clearCounts();
-        Map<FileId, Long> live = new HashMap<>();
-        Set<FileId> tooShort = new HashSet<>();
-        seals.keySet().forEach(id -> live.put(id, 0L));
-        forEachExtent((key, location) -> {
-            FileId id = new FileId(key.volume(), location.file());
-            live.merge(id, location.recordBytes(), Long::sum);
-            if (location.offset() + location.recordBytes() > sizes.getOrDefault(id, 0L)) {
-                tooShort.add(id);
-            }
-        });
-        for (FileId id : live.keySet()) {
-            Seal seal = seals.get(id);
-            Long size = sizes.get(id);
-            if (seal != null
-                    && size != null
-                    && !tooShort.contains(id)
-                    && (seal.length() == size || seal.length() == ExtentIndex.UNKNOWN_LENGTH)) {
-                index.sealCounted(id, size, live.get(id));
-            } else {
-                index.unseal(id, live.get(id));
-            }
-        }
-        index.putCountsMark();
     }
 
     /** Removes the extents from the index that the files in {@link #chainEnds} lack, and seals those files. */
@@ -238,13 +366,15 @@ final class ExtentRecovery {
         }
     }
 
-    /** Repairs the index from one file, and seals the file unless the index has further extents in it. */
-    private void readFile(FileId id) throws IOException {
+    /** Repairs the index from one file, and seals the file unless the index has further extents in it. Returns how many it has added. */
+    private int readFile(FileId id) throws IOException {
         Path file = pathOf(id);
         long volume = id.volume();
         long number = id.file();
         boolean suspect = suspects.contains(id);
-        index.unseal(id, usage.stored(id).live());
+        index.unseal(id);
+        Set<Long> freed =
+                index.garbageOf(id).stream().map(ExtentIndex.Garbage::offset).collect(Collectors.toSet());
         int added = 0;
         long live = 0;
         long offset = 0;
@@ -277,6 +407,7 @@ final class ExtentRecovery {
                 // The index may be older than a repair or a compaction, which has written a second copy.
                 if (good
                         && !isKnownHere
+                        && !(isPending && freed.contains(offset))
                         && (known == null || !isIntact(header.key(), known))
                         && (!suspect || isOnDisk(file, offset, footer))) {
                     index.put(
@@ -297,11 +428,15 @@ final class ExtentRecovery {
         if (added > 0) {
             LOG.info("{} extents of {} added to the index again", added, file);
         }
+        if (index.isCounting()) {
+            return added;
+        }
         if (live == usage.stored(id).live()) {
             index.sealCounted(id, sizes.get(id), live);
         } else {
             chainEnds.put(id, Math.min(chainEnd, offset));
         }
+        return added;
     }
 
     /** Marks a file whose sync failed. */

@@ -77,6 +77,7 @@ public final class ExtentStore implements AutoCloseable {
     private final OpenFiles openFiles;
     private final boolean directWrites;
     private final SpaceUsage usage = new SpaceUsage();
+    private final ExtentRecovery recovery;
     private final ExtentCompaction compaction;
     /** By volume: the file that takes new extents. Its monitor also guards reservations in these files. */
     private final Map<Long, ExtentFile> active = new ConcurrentHashMap<>();
@@ -87,10 +88,9 @@ public final class ExtentStore implements AutoCloseable {
     private final AtomicLong corruptions = new AtomicLong();
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
     private volatile Recovered recovered;
-    private volatile long examinedAtStart;
 
     private ExtentStore(
-            Path directory, Options options, InstantSource clock, Executor syncer, Disk disk, RocksResources resources)
+            Path directory, Options options, InstantSource clock, Executor syncer, Disk disk, RocksResources resources, ExtentRecovery.Limits limits)
             throws IOException {
         this.directory = directory;
         this.options = options;
@@ -108,6 +108,7 @@ public final class ExtentStore implements AutoCloseable {
         this.index = new ExtentIndex(database, usage);
         Files.createDirectories(directory.resolve("volumes"));
         this.directWrites = options.directWrites() && DirectIo.isSupported(directory);
+        this.recovery = new ExtentRecovery(directory, index, usage, limits);
         this.compaction = new ExtentCompaction(this, index, usage, disk, clock);
     }
 
@@ -119,15 +120,21 @@ public final class ExtentStore implements AutoCloseable {
     public static ExtentStore open(
             Path directory, Options options, InstantSource clock, Executor syncer, Disk disk, RocksResources resources)
             throws IOException {
+        return open(directory, options, clock, syncer, disk, resources, ExtentRecovery.Limits.DEFAULT);
+    }
+
+    static ExtentStore open(
+            Path directory, Options options, InstantSource clock, Executor syncer, Disk disk, RocksResources resources, ExtentRecovery.Limits limits)
+            throws IOException {
         try {
-            return recover(new ExtentStore(directory, options, clock, syncer, disk, resources));
+            return recover(new ExtentStore(directory, options, clock, syncer, disk, resources, limits));
         } catch (IOException e) {
             if (!RocksKeyValueStore.isDamage(e)) {
                 throw e;
             }
             LOG.warn("{}: rebuilding the index from the extent files: {}", directory, e.getMessage());
             DurableFiles.deleteTree(directory.resolve("index"));
-            return recover(new ExtentStore(directory, options, clock, syncer, disk, resources));
+            return recover(new ExtentStore(directory, options, clock, syncer, disk, resources, limits));
         }
     }
 
@@ -135,9 +142,7 @@ public final class ExtentStore implements AutoCloseable {
         try {
             store.index.load();
             boolean isFormer = !store.index.isNew() && store.index.highestFile() == 0;
-            ExtentRecovery recovery = new ExtentRecovery(store.directory, store.index, store.usage);
-            List<Path> incomplete = recovery.run();
-            store.examinedAtStart = recovery.examined();
+            List<Path> incomplete = store.recovery.run();
             store.recovered = new Recovered(store.index.isNew(), isFormer, incomplete);
             store.nextFile.set(store.index.highestFile() + 1);
             return store;
@@ -221,9 +226,9 @@ public final class ExtentStore implements AutoCloseable {
         return recovered;
     }
 
-    /** Returns how many extents the opening of the store has looked at. */
-    long examinedAtStart() {
-        return examinedAtStart;
+    /** Returns how many extents the recovery has looked at. */
+    long examined() {
+        return recovery.examined();
     }
 
     public IndexNotes notes() {
@@ -318,6 +323,7 @@ public final class ExtentStore implements AutoCloseable {
     /** Deletes all extents of a volume, in constant time but for the number of files. */
     public void dropVolume(long volume) throws IOException {
         droppedVolumes.add(volume);
+        recovery.forgetVolume(volume);
         seal(volume);
         index.deleteVolume(volume);
         Path path = directoryOf(directory, volume);
@@ -344,13 +350,17 @@ public final class ExtentStore implements AutoCloseable {
     }
 
     /**
-     * Gives space of freed extents back to the file system. Also makes new seals durable. For one thread at a time.
+     * Gives space of freed extents back to the file system. Also continues the recovery, and makes new seals durable. For one thread at a time.
      *
      * @param spaceIsScarce give back all of it, rather than leave some in the files that take new extents
      */
     public void reclaim(boolean spaceIsScarce) throws IOException {
-        compaction.run(spaceIsScarce);
-        index.flushIfDue();
+        try {
+            recovery.advance();
+        } finally {
+            compaction.run(spaceIsScarce);
+            index.flushIfDue();
+        }
     }
 
     /**
@@ -404,6 +414,11 @@ public final class ExtentStore implements AutoCloseable {
             ExtentFile current = active.get(volume);
             return current != null && current.number() == file;
         }
+    }
+
+    /** See {@link ExtentRecovery#isSettled}. */
+    boolean isSettled(SpaceUsage.FileId file) {
+        return recovery.isSettled(file);
     }
 
     /** Seals the active file of a volume, if it has one. The next extent goes to a new file. */

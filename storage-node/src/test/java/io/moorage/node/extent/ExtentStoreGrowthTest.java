@@ -7,16 +7,24 @@ import io.moorage.node.kv.RocksResources;
 import io.moorage.protocol.Crc32c;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
@@ -41,6 +49,7 @@ class ExtentStoreGrowthTest {
     private ExtentStore store;
     private int holes;
     private int copies;
+    private ExtentRecovery.Limits limits = ExtentRecovery.Limits.DEFAULT;
 
     @BeforeEach
     void start(@TempDir Path temporary) throws IOException {
@@ -70,7 +79,7 @@ class ExtentStoreGrowthTest {
                 return true;
             }
         };
-        return ExtentStore.open(directory, TEN_PER_FILE, InstantSource.system(), Runnable::run, disk, resources);
+        return ExtentStore.open(directory, TEN_PER_FILE, InstantSource.system(), Runnable::run, disk, resources, limits);
     }
 
     @ParameterizedTest
@@ -79,11 +88,11 @@ class ExtentStoreGrowthTest {
         write(0, count);
         store.reclaim(false);
         kill();
-        assertThat(store.examinedAtStart()).isEqualTo(3);
+        assertThat(store.examined()).isEqualTo(3);
 
         write(count, 2 * count);
         restart();
-        assertThat(store.examinedAtStart()).isZero();
+        assertThat(store.examined()).isZero();
         assertThat(store.stats().liveBytes()).isEqualTo(2L * count * RECORD);
         assertReadable(0, 2 * count, 1);
     }
@@ -130,7 +139,85 @@ class ExtentStoreGrowthTest {
         assertThat(holes).isEqualTo(2);
         assertReadable(1, 29, 1);
         restart();
-        assertThat(store.examinedAtStart()).isZero();
+        assertThat(store.examined()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 1000})
+    void theFirstStartAfterAnEarlierReleaseLeavesItsWorkToTheBackground(int count) throws Exception {
+        write(0, count);
+        openAsLeftByAnEarlierRelease(List.of(count - 1, count - 2));
+        assertThat(store.examined()).isEqualTo(5 + 20);
+        assertReadable(0, count, 1);
+
+        for (int round = 0; round < count; round++) {
+            store.reclaim(false);
+        }
+        assertThat(store.examined()).isEqualTo(count + 20);
+        restart();
+        assertThat(store.examined()).isZero();
+        assertThat(store.stats().liveBytes()).isEqualTo(count * RECORD);
+    }
+
+    /** The index lacks extents in old files too, which no start finds. Writes, freeing, a deleted volume and kills come at any step. */
+    @Test
+    void workInTheBackgroundLosesNothingAndEndsWithTheRightCounts() throws Exception {
+        Random random = new Random(69);
+        for (int run = 0; run < 12; run++) {
+            directory = root.resolve("run" + run);
+            restart();
+            write(0, 60);
+            ExtentKey ofOtherVolume = new ExtentKey(2, 7, 0);
+            write(ofOtherVolume);
+            List<Integer> unindexed = random.ints(12, 0, 60).boxed().toList();
+            openAsLeftByAnEarlierRelease(unindexed);
+            Set<Integer> live = IntStream.range(0, 60).boxed().collect(Collectors.toCollection(TreeSet::new));
+            for (int step = 0, next = 60; step < 120; step++) {
+                int id = random.nextInt(next);
+                int action = random.nextInt(40);
+                if (action < 20 && store.contains(key(id))) {
+                    store.free(key(id));
+                    live.remove(id);
+                } else if (action >= 20 && action < 24) {
+                    write(key(next));
+                    live.add(next++);
+                } else if (action >= 24 && action < 28 && live.contains(id)) {
+                    write(key(id));
+                } else if (action == 28) {
+                    store.dropVolume(2);
+                } else if (action == 29) {
+                    kill();
+                } else if (action >= 30) {
+                    store.reclaim(random.nextBoolean());
+                }
+            }
+            store.dropVolume(2);
+            for (int round = 0; round < 40; round++) {
+                store.reclaim(true);
+            }
+            restart();
+            assertThat(store.examined()).isZero();
+            for (int id : live) {
+                assertReadable(id, id + 1, 1);
+            }
+            // A kill may bring back freed extents, which an audit frees again.
+            List<ExtentKey> stored = new ArrayList<>();
+            store.forEach((key, location) -> stored.add(key));
+            assertThat(store.stats().liveBytes()).as("run %d", run).isEqualTo(stored.size() * RECORD);
+        }
+    }
+
+    /** Such an index has no seals for the files since its last start, no counts, and no highest number. */
+    private void openAsLeftByAnEarlierRelease(List<Integer> unindexed) throws Exception {
+        store.close();
+        try (RocksDB db = RocksDB.open(directory.resolve("index").toString())) {
+            db.deleteRange(new byte[] {'F'}, new byte[] {'Z'});
+            for (int id : unindexed) {
+                db.delete(indexKey(id));
+            }
+        }
+        limits = new ExtentRecovery.Limits(5, 15, 10);
+        store = open();
     }
 
     @Test
@@ -232,22 +319,42 @@ class ExtentStoreGrowthTest {
         restart();
     }
 
+    /** Copies again if RocksDB has changed its files meanwhile. */
     private Path copy(Path from) throws IOException {
-        Path to = root.resolve("copy" + ++copies);
-        try (Stream<Path> files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file)));
+        while (true) {
+            Path to = root.resolve("copy" + ++copies);
+            try {
+                Map<Path, Long> before = sizesIn(from);
+                for (Path file : before.keySet()) {
+                    Files.copy(file, to.resolve(from.relativize(file)));
+                }
+                if (before.equals(sizesIn(from))) {
+                    return to;
+                }
+            } catch (NoSuchFileException | UncheckedIOException e) {
+                assertThat(from).isDirectory();
             }
         }
-        return to;
+    }
+
+    private static Map<Path, Long> sizesIn(Path directory) throws IOException {
+        try (Stream<Path> files = Files.walk(directory)) {
+            return new TreeMap<>(files.collect(
+                    Collectors.toMap(file -> file, file -> file.toFile().length())));
+        }
     }
 
     private void write(int from, int to) throws Exception {
         for (int id = from; id < to; id++) {
-            ExtentWriter writer = store.create(key(id), LENGTH);
-            writer.write(ByteBuffer.wrap(data(id)));
-            writer.finish(LENGTH, Crc32c.of(data(id))).get();
+            write(key(id));
         }
+    }
+
+    private void write(ExtentKey key) throws Exception {
+        byte[] data = data((int) key.low());
+        ExtentWriter writer = store.replace(key, LENGTH);
+        writer.write(ByteBuffer.wrap(data));
+        writer.finish(LENGTH, Crc32c.of(data)).get();
     }
 
     private void assertReadable(int from, int to, int step) throws IOException {
