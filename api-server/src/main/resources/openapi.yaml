@@ -211,6 +211,7 @@ paths:
     get: {summary: List the top directory of a volume, responses: {'200': {$ref: '#/components/responses/Listing'}, default: {$ref: '#/components/responses/Problem'}}}
     delete:
       summary: Delete everything in the volume; needs recursive=true
+      parameters: [{$ref: '#/components/parameters/deletionCursor'}]
       responses: {'200': {description: Number of deleted entries, content: {application/json: {schema: {$ref: '#/components/schemas/FileListingDeleted'}}}}, default: {$ref: '#/components/responses/Problem'}}
   '/storage/volumes/{volume}/files/{path}':
     parameters: [{$ref: '#/components/parameters/volume'}, {$ref: '#/components/parameters/path'}]
@@ -308,7 +309,7 @@ paths:
         '201': {description: An append or an upload has created the file, content: {application/json: {schema: {$ref: '#/components/schemas/Entry'}}}}
     delete:
       summary: 'Delete a file, an empty directory, or with recursive=true everything in a directory'
-      parameters: [{name: recursive, in: query, description: 'once is true, and demands X-Moorage-Session', schema: {enum: ['true', 'false', once]}}, {name: ignoreMissing, in: query, schema: {type: boolean}}, {$ref: '#/components/parameters/session'}]
+      parameters: [{name: recursive, in: query, description: 'once is true, and demands X-Moorage-Session', schema: {enum: ['true', 'false', once]}}, {name: ignoreMissing, in: query, schema: {type: boolean}}, {$ref: '#/components/parameters/session'}, {$ref: '#/components/parameters/deletionCursor'}]
       responses:
         '204': {description: Deleted}
         '200': {description: Number of deleted entries, content: {application/json: {schema: {$ref: '#/components/schemas/FileListingDeleted'}}}}
@@ -722,6 +723,11 @@ components:
     node: {name: node, in: path, required: true, schema: {type: string}}
     group: {name: group, in: path, required: true, schema: {type: string, format: uuid}}
     force: {name: force, in: query, description: 'Also if the operator may revert the change, or members are not complete; never without a majority that is up to date', schema: {type: boolean, default: false}}
+    deletionCursor:
+      name: X-Moorage-Cursor
+      in: header
+      description: With `start`, a recursive deletion ends after 10,000 entries. If more remain, the answer has this header with the value for the next request
+      schema: {type: string}
     session:
       name: X-Moorage-Session
       in: header

@@ -29,7 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class FilesClient {
-    /** The server answers when it has deleted everything. */
+    private static final String CURSOR = "X-Moorage-Cursor";
+
+    /** A server of a former release does not know cursors, and answers when it has deleted everything. */
     private static final Duration TREE_SILENCE = Duration.ofMinutes(30);
 
     /**
@@ -272,14 +274,31 @@ public final class FilesClient {
     }
 
     private long deleteBelow(String prefix) {
-        ApiRequest request = request("DELETE", prefix).maxSilence(TREE_SILENCE);
-        ApiClient.Reader<FileListing.Deleted> reader = response -> ApiClient.parse(response, FileListing.Deleted.class);
+        long deleted = 0;
+        for (String cursor = "start"; !cursor.isEmpty(); ) {
+            try {
+                DeletedPart part = deletePart(prefix, cursor);
+                deleted += part.entries();
+                cursor = part.cursor();
+            } catch (ApiException e) {
+                throw deleted == 0 ? e : e.withPossibleEffect();
+            }
+        }
+        return deleted;
+    }
+
+    /** The cursor is empty after the last part. */
+    private record DeletedPart(long entries, String cursor) {}
+
+    private DeletedPart deletePart(String prefix, String cursor) {
+        ApiRequest request = request("DELETE", prefix).header(CURSOR, cursor).maxSilence(TREE_SILENCE);
+        ApiClient.Reader<DeletedPart> reader = response -> new DeletedPart(
+                ApiClient.parse(response, FileListing.Deleted.class).deleted(),
+                response.header(CURSOR).orElse(""));
         return inSteps(
-                        () -> http.callNew(
-                                request.query("recursive", "once").onceInStepsIn(view.volume()), false, reader),
-                        () -> request.query("recursive", true),
-                        reader)
-                .deleted();
+                () -> http.callNew(request.query("recursive", "once").onceInStepsIn(view.volume()), false, reader),
+                () -> request.query("recursive", true),
+                reader);
     }
 
     /** Renames a file, or a directory if both keys end with "/", atomically. Counts the entries. */

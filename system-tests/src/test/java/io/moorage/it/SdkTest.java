@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -184,6 +185,26 @@ class SdkTest {
                             e -> assertThat(e.mayHaveTakenEffect()).isTrue());
             assertThat(files.deleteTree("d/")).isZero();
         }
+    }
+
+    @Test
+    void aLargeDeletionTakesSeveralRequestsOfWhichEachMayLoseItsAnswer() throws IOException {
+        FilesClient other = direct.files(volume("parts"));
+        for (int batch = 0; batch < 41; batch++) {
+            other.putAll(IntStream.range(256 * batch, 256 * (batch + 1))
+                    .mapToObj(i -> new FileBatch.Item("d/" + i, null, null, null, null, null))
+                    .toList());
+        }
+        other.put("e", new byte[0]);
+        try (FaultProxy gateway = new FaultProxy(cluster.server.port(), 1);
+                MoorageApi api = MoorageApi.connect(gateway.url(), TestUsers.ADMIN.id(), TestUsers.ADMIN.secret())) {
+            List<Boolean> wereFilesLeft = new CopyOnWriteArrayList<>();
+            gateway.script(Fault.DROP_ANSWER, Fault.NONE, Fault.DROP_ANSWER);
+            gateway.afterServer(() -> wereFilesLeft.add(other.listAll("d/").iterator().hasNext()));
+            assertThat(api.files("parts").deleteTree("d/")).isEqualTo(41 * 256);
+            assertThat(wereFilesLeft).startsWith(true).endsWith(false);
+        }
+        assertThat(other.listAll("")).hasSize(1);
     }
 
     @Test

@@ -44,7 +44,6 @@ public final class FileWrites {
 
     private static final String METADATA_PREFIX = "x-moorage-meta-";
     private static final int MAX_NAME_BYTES = 1024;
-    private static final int DELETE_PAGE = 1000;
 
     private final AuthorizedVolumes volumes;
     private final Predicate<String> storesOwners;
@@ -217,7 +216,7 @@ public final class FileWrites {
             requireSession(exchange, "recursive=once");
         }
         if (directory && (isOnce || exchange.flag("recursive"))) {
-            deleteTree(exchange, path, store);
+            TreeDeletion.run(exchange, path, store);
         } else if (directory) {
             store.removeDirectory(path.key(), condition, once(exchange));
             exchange.context().status(204);
@@ -236,29 +235,6 @@ public final class FileWrites {
                 .isPresent()) {
             throw Problem.invalid("the path " + SnapshotPath.readOnlyMessage(path.key()));
         }
-    }
-
-    /** Deletes page by page, so it is not atomic. */
-    private static void deleteTree(HttpExchange exchange, EntryPath path, FileOperations store) throws IOException {
-        CallOptions call = exchange.onceInSteps(exchange.callOptions());
-        exchange.audit().addOption("recursive");
-        long deleted = 0;
-        long step = 0;
-        TreeChange page = TreeChange.getDefaultInstance();
-        do {
-            try {
-                page = store.deleteTree(path.key(), page.getNextStartAfter(), DELETE_PAGE, call.atStep(step++));
-            } catch (MoorageException e) {
-                if (deleted == 0) {
-                    throw e;
-                }
-                exchange.audit().setIncomplete();
-                Problem problem = Problem.of(e).withPossibleEffect();
-                throw problem.status() == 503 ? problem.header("Retry-After", "1") : problem;
-            }
-            deleted += page.getEntries();
-        } while (page.getMore());
-        exchange.json(200, new FileListing.Deleted(deleted));
     }
 
     private static void answer(HttpExchange exchange, EntryPath path, EntryChange change) throws IOException {

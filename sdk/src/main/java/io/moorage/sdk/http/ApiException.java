@@ -269,6 +269,16 @@ public class ApiException extends RuntimeException {
         return with(getMessage(), false);
     }
 
+    /**
+     * Returns the same failure of a step that others have preceded with success.
+     *
+     * @deprecated Internal to Moorage.
+     */
+    @Deprecated
+    public final ApiException withPossibleEffect() {
+        return with(getMessage(), true);
+    }
+
     final ApiException withCode(String code) {
         return with(MOORAGE + code, getMessage(), mayHaveTakenEffect());
     }
