@@ -1,10 +1,13 @@
 package io.moorage.node.replica;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -90,6 +93,13 @@ final class MissingExtents {
     private final LongSupplier nanoTime;
     private final Map<ExtentKey, Item> downloads = new LinkedHashMap<>();
 
+    /** The items that are neither QUEUED nor UNAVAILABLE. Reports read only these and the sums of the others, which are most after a lost disk. */
+    private final Set<Item> undecided = new LinkedHashSet<>();
+
+    private final Multiset<Long> decidedOwners = HashMultiset.create();
+    private long decidedBytes;
+    private long unavailable;
+
     /** Extents that are being downloaded. */
     private final Set<ExtentKey> running = new HashSet<>();
 
@@ -104,10 +114,9 @@ final class MissingExtents {
 
     /** @param delayNanos time that the writer still has to deliver the extent */
     synchronized void add(ExtentRef extent, long delayNanos) {
-        if (hasRoom(extent)) {
+        if (hasRoom(extent) && !contains(key(extent))) {
             State state = delayNanos > 0 ? State.EXPECTED : State.QUEUED;
-            downloads.putIfAbsent(
-                    key(extent), new Item(new Download(extent, null), state, nanoTime.getAsLong() + delayNanos));
+            put(new Item(new Download(extent, null), state, nanoTime.getAsLong() + delayNanos));
         }
     }
 
@@ -115,7 +124,35 @@ final class MissingExtents {
     synchronized void add(ExtentCopy copy, boolean isUnderWay) {
         if (hasRoom(copy.extent())) {
             State state = isUnderWay ? State.MOVING : State.QUEUED;
-            downloads.put(key(copy.extent()), new Item(new Download(copy.extent(), copy), state, nanoTime.getAsLong()));
+            put(new Item(new Download(copy.extent(), copy), state, nanoTime.getAsLong()));
+        }
+    }
+
+    private void put(Item item) {
+        Item former = downloads.put(key(item.download.extent()), item);
+        if (former != null) {
+            count(former, -1);
+        }
+        count(item, 1);
+    }
+
+    private void setState(Item item, State state) {
+        count(item, -1);
+        item.state = state;
+        count(item, 1);
+    }
+
+    /** @param sign 1 adds the item to the sums, and -1 takes it out */
+    private void count(Item item, int sign) {
+        ExtentRef extent = item.download.extent();
+        if (item.state == State.QUEUED || item.state == State.UNAVAILABLE) {
+            decidedOwners.setCount(extent.volumeId(), decidedOwners.count(extent.volumeId()) + sign);
+            decidedBytes += (long) sign * extent.storedLength();
+            unavailable += item.state == State.UNAVAILABLE ? sign : 0;
+        } else if (sign > 0) {
+            undecided.add(item);
+        } else {
+            undecided.remove(item);
         }
     }
 
@@ -123,16 +160,16 @@ final class MissingExtents {
     synchronized void failed(ExtentRef extent, boolean mayBeUnused) {
         Item item = downloads.get(key(extent));
         if (item != null && (item.state == State.QUEUED || item.state == State.MOVING)) {
-            item.state = mayBeUnused ? State.DOUBTFUL : State.UNAVAILABLE;
+            setState(item, mayBeUnused ? State.DOUBTFUL : State.UNAVAILABLE);
         }
     }
 
     /** Returns the extents about which their home groups have to be asked. */
     synchronized List<ExtentKey> doubtful() {
         long now = nanoTime.getAsLong();
-        return downloads.entrySet().stream()
-                .filter(entry -> entry.getValue().needsAnswer(now))
-                .map(Map.Entry::getKey)
+        return undecided.stream()
+                .filter(item -> item.needsAnswer(now))
+                .map(item -> key(item.download.extent()))
                 .toList();
     }
 
@@ -140,7 +177,7 @@ final class MissingExtents {
     synchronized void resolve(ExtentKey key, boolean isUsed) {
         Item item = downloads.get(key);
         if (item != null && (item.state == State.DOUBTFUL || item.state == State.UNUSED)) {
-            item.state = isUsed ? State.UNAVAILABLE : State.UNUSED;
+            setState(item, isUsed ? State.UNAVAILABLE : State.UNUSED);
             item.answeredNanos = nanoTime.getAsLong();
         }
     }
@@ -155,11 +192,14 @@ final class MissingExtents {
     }
 
     synchronized void remove(ExtentRef extent) {
-        downloads.remove(key(extent));
+        Item item = downloads.remove(key(extent));
+        if (item != null) {
+            count(item, -1);
+        }
     }
 
     synchronized void removeVolume(long volume) {
-        downloads.keySet().removeIf(key -> key.volume() == volume);
+        of(volume).forEach(this::remove);
     }
 
     synchronized boolean contains(ExtentKey key) {
@@ -183,38 +223,35 @@ final class MissingExtents {
      * while some did not fit.
      */
     synchronized int overdue() {
-        return Math.max(overflown ? 1 : 0, (int) overdueDownloads().count());
+        return Math.max(overflown ? 1 : 0, decidedOwners.size() + (int) overdueUndecided().count());
     }
 
     /** Length of the {@link #overdue} extents. */
     synchronized long overdueBytes() {
-        return overflownBytes
-                + overdueDownloads()
+        return overflownBytes + decidedBytes
+                + overdueUndecided()
                         .mapToLong(item -> item.download.extent().storedLength())
                         .sum();
     }
 
-    private Stream<Item> overdueDownloads() {
+    private Stream<Item> overdueUndecided() {
         long now = nanoTime.getAsLong();
-        return downloads.values().stream().filter(item -> item.isMissing(now));
+        return undecided.stream().filter(item -> item.isMissing(now));
     }
 
     /** Number of extents that are in use, and whose download has failed. */
     synchronized long unavailable() {
-        return downloads.values().stream()
-                .filter(item -> item.state == State.UNAVAILABLE)
-                .count();
+        return unavailable;
     }
 
     /** Returns the volumes of the {@link #overdue} extents, except those that did not fit. */
     synchronized Set<Long> overdueOwners() {
-        return overdueDownloads().map(item -> item.download.extent().volumeId()).collect(Collectors.toSet());
+        return Stream.concat(decidedOwners.elementSet().stream(), overdueUndecided().map(item -> item.download.extent().volumeId())).collect(Collectors.toSet());
     }
 
     /** Explains the {@link #overdue} extents in a clause. */
     synchronized String describe() {
-        long unavailable = unavailable();
-        long unknown = overdueDownloads()
+        long unknown = overdueUndecided()
                 .filter(item -> item.state == State.DOUBTFUL || item.state == State.UNUSED)
                 .count();
         String text = overdue() + " extents are missing or damaged";
@@ -270,6 +307,10 @@ final class MissingExtents {
     /** Forgets all extents, because the replica needs other shards now. */
     synchronized void clear() {
         downloads.clear();
+        undecided.clear();
+        decidedOwners.clear();
+        decidedBytes = 0;
+        unavailable = 0;
     }
 
     /** Ends the attempt that {@link #next} has begun. */
@@ -286,7 +327,7 @@ final class MissingExtents {
             if (item.dueNanos - now <= 0 && running.add(key)) {
                 item.dueNanos = now + Math.min(60_000_000_000L, 1_000_000_000L << Math.min(item.attempts, 6));
                 item.attempts++;
-                item.state = item.state == State.EXPECTED ? State.QUEUED : item.state;
+                setState(item, item.state == State.EXPECTED ? State.QUEUED : item.state);
                 // To the end of the queue.
                 downloads.remove(key);
                 downloads.put(key, item);

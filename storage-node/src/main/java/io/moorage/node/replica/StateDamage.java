@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -52,6 +53,8 @@ public final class StateDamage {
     private volatile Level level = Level.NONE;
     private volatile Set<Long> volumes = Set.of();
     private final Queue<GroupStore.ExtentRef> unreadable = new ConcurrentLinkedQueue<>();
+    private volatile long nextMendNanos = System.nanoTime();
+    private int failedTurns;
     private volatile boolean isStranded;
     private volatile String advice = "";
     private volatile long checkedVersion = -1;
@@ -191,20 +194,28 @@ public final class StateDamage {
 
     /**
      * Tries for about a second to mend the small contents that the last {@link #recheck} could not read. A member that does not answer
-     * may have them, so later calls try the others again.
+     * may have them, so later calls try the others again, with a back-off of 2 s, doubling to 1 min.
      *
      * @param mend returns whether it has stored the content again
      */
     public void mendContents(Predicate<GroupStore.ExtentRef> mend) {
+        if (System.nanoTime() - nextMendNanos < 0) {
+            return;
+        }
         long endNanos = System.nanoTime() + MEND_TURN.toNanos();
+        boolean hasFailed = false;
         for (int left = unreadable.size(); left > 0 && System.nanoTime() - endNanos < 0; left--) {
             GroupStore.ExtentRef extent = unreadable.poll();
             if (extent != null && mend.test(extent)) {
                 checkedVersion = -1;
+                failedTurns = 0;
             } else if (extent != null) {
                 unreadable.add(extent);
+                hasFailed = true;
             }
         }
+        failedTurns = hasFailed ? Math.min(failedTurns + 1, 6) : 0;
+        nextMendNanos = System.nanoTime() + (hasFailed ? TimeUnit.SECONDS.toNanos(Math.min(60, 1 << failedTurns)) : 0);
     }
 
     private synchronized void forgetContents() {

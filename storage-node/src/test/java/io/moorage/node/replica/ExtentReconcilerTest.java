@@ -162,7 +162,7 @@ class ExtentReconcilerTest {
         for (int round = 0; round < 10 && reconciler.missing() > 0; round++) {
             assertThat(reconciler.isAudited()).isTrue();
             for (int i = 0; i < 50_000; i++) {
-                reconciler.takeDue().ifPresent(Runnable::run);
+                reconciler.downloads().takeDue().ifPresent(Runnable::run);
             }
             maintain(false);
         }

@@ -9,6 +9,7 @@ import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.protocol.v1.Extent;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class MissingExtentsTest {
@@ -30,6 +31,34 @@ class MissingExtentsTest {
             pass(Duration.ofHours(1));
         }
         assertThat(missing.describe()).contains("whether they are in use");
+    }
+
+    @Test
+    void theSumsAgreeWithTheExtents() {
+        Random random = new Random(9);
+        for (int step = 0; step < 5000; step++) {
+            int id = random.nextInt(30);
+            ExtentRef extent = new ExtentRef(id % 3, 0, id, 100 + id, 0);
+            switch (random.nextInt(step % 100 == 0 ? 9 : 7)) {
+                case 0 -> missing.add(extent, 0);
+                case 1 -> missing.add(extent, 1);
+                case 2 -> missing.add(new ExtentCopy(extent, ByteString.EMPTY, COPY.source(), List.of()), false);
+                case 3 -> missing.remove(extent);
+                case 4 -> missing.failed(extent, random.nextBoolean());
+                case 5 -> missing.resolve(MissingExtents.key(extent), true);
+                case 6 -> missing.next().ifPresent(download -> missing.attempted(download.extent()));
+                case 7 -> missing.removeVolume(id % 3);
+                default -> missing.clear();
+            }
+            pass(Duration.ofSeconds(3));
+            List<ExtentRef> all = missing.all(30).orElseThrow();
+            assertThat(missing.overdue()).isEqualTo(all.size());
+            assertThat(missing.overdueBytes())
+                    .isEqualTo(all.stream().mapToLong(ExtentRef::storedLength).sum());
+            assertThat(missing.overdueOwners())
+                    .hasSameElementsAs(all.stream().map(ExtentRef::volumeId).toList());
+            assertThat(missing.unavailable()).isBetween(0L, (long) all.size() - missing.doubtful().size());
+        }
     }
 
     @Test
