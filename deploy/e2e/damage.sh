@@ -15,6 +15,7 @@ s3() { # PATH CURL-ARGUMENTS: prints the status
 }
 stores() { is "$(s3 "$1" '-T /work/object -H x-amz-server-side-encryption:AES256')" 200; } # PATH
 reads() { is "$(s3 "$1")" 200 && in_client 'cmp /tmp/answer /work/object'; }                # PATH
+is_refused() { [[ $(s3 "$1") == [45]* ]] && in_client 'grep -qi key /tmp/answer'; }         # PATH
 reason() { get "$1" "{.status.conditions[?(@.type=='$2')].reason}"; }                       # RESOURCE CONDITION
 has_reason() { is "$(reason "$1" "$2")" "$3"; }
 has_key() { k get secret main-s3-default-key; }
@@ -30,7 +31,7 @@ lose_key() { # The operator would restore either Secret from the other, so it mu
   if has_key >/dev/null 2>&1; then die "the operator has drawn a new key"; fi
   k delete pod --selector app.kubernetes.io/component=api-server >/dev/null
   k rollout status deployment/main-api --timeout "${patience}s" >/dev/null
-  if reads photos/object >/dev/null; then die "the object is read without its key"; fi
+  wait_for "$patience" "the object is refused for want of its key" is_refused photos/object
 }
 
 backup() { # NAME
