@@ -251,13 +251,7 @@ public final class ContentWriter {
                 && part.keyName().isEmpty();
         int chunkerBytes = isChunked ? (int) Math.min(body.remaining(), Chunker.BUFFER_BYTES) : 0;
         int permits = Math.min(Math.max(1, maxUploads / 4), 1 + chunkerBytes / UPLOAD_BYTES);
-        ContentUpload upload = new ContentUpload(
-                calls,
-                options,
-                policy,
-                state.getFormRevision(),
-                channels::clusterKeys,
-                () -> startRun(placement.choose(volume, options), options));
+        ContentUpload upload = begin(volume, policy, state.getFormRevision(), options);
         Uploaded stored = new Uploaded(
                 upload,
                 new Deduplication(volume, calls, new ExtentCalls(channels, directory), pins, options),
@@ -299,6 +293,17 @@ public final class ContentWriter {
                 stored.close();
             }
         }
+    }
+
+    /** Begins an upload of new extents, for a caller that cuts the bodies and commits the entries itself. */
+    public ContentUpload begin(VolumeRef volume, FormPolicy policy, int formRevision, CallOptions options) {
+        return new ContentUpload(
+                calls,
+                options,
+                policy,
+                formRevision,
+                channels::clusterKeys,
+                () -> startRun(placement.choose(volume, options), options));
     }
 
     private MoorageException explain(MoorageException e, VolumeRef volume, CallOptions options) {

@@ -1,0 +1,80 @@
+#!/usr/bin/env python3
+"""Measures what the work of a store costs at two sizes, and prints a table in Markdown. Start it with bench/size.sh.
+
+Each file has one extent, which takes 8 KiB on each node. So the defaults need 24 GB for `serve` and 72 GB for the cluster, and some hours.
+Needs Linux and Python 3.10; docs/limits.md describes the method.
+"""
+
+import argparse
+import json
+import shutil
+import signal
+import sys
+import tempfile
+from pathlib import Path
+
+from comparison import BenchError
+from sizes.steps import STEPS, Steps
+from sizes.stores import Cluster, Serve, Store
+
+STORES: dict[str, type[Store]] = {"serve": Serve, "cluster": Cluster}
+
+
+def measure(name: str, files: int, work: Path, options: argparse.Namespace) -> dict[str, float]:
+    """Runs the chosen steps, and returns their figures with those of earlier runs in the same directory."""
+    store = STORES[name](work / f"{name}-{files}", options.port_base, options.moorage, options.class_path)
+    saved = work / f"{name}-{files}.json"
+    steps = Steps(store, files, options.seconds, json.loads(saved.read_text()) if saved.exists() else {})
+    chosen = [step for step in STEPS if step in options.steps]
+    try:
+        for step in chosen:
+            if step != "fill" and not steps.is_started:
+                store.start()
+                steps.await_health()
+                steps.is_started = True
+            if step not in ("fill", "idle") and not steps.cpu_per_put:
+                steps.probe_alone()
+            getattr(steps, step)()
+    finally:
+        saved.write_text(json.dumps(steps.figures, indent=1))
+        store.stop(signal.SIGTERM)
+    if "delete" in chosen:
+        shutil.rmtree(store.directory)
+    return steps.figures
+
+
+def print_table(name: str, sizes: list[int], columns: list[dict[str, float]]) -> None:
+    print(f"\n| {name} |", *(f"{size:,} |" for size in sizes), "ratio |")
+    print("|---" * (len(sizes) + 2) + "|")
+    for row in columns[-1]:
+        values = [column.get(row) for column in columns]
+        ratio = f"{values[-1] / values[0]:.2f}" if values[0] and values[-1] is not None else ""
+        print(f"| {row} |", *("|" if value is None else f"{value:,.1f} |" for value in values), ratio, "|")
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    add = parser.add_argument
+    add("--stores", nargs="+", choices=STORES, default=list(STORES))
+    add("--extents", nargs="+", type=int, default=[300_000, 3_000_000], metavar="N")
+    add("--steps", nargs="*", choices=STEPS, default=STEPS, help="all need an earlier `fill`; `delete` removes the store")
+    add("--work", type=Path, metavar="DIR", help="keeps the stores and their figures for a later run (default: a temporary one)")
+    add("--seconds", type=float, default=60, help="how long an idle store, and the puts beside each step, are observed")
+    add("--port-base", type=int, default=22000)
+    add("--moorage", type=Path, required=True, help="the command")
+    add("--class-path", required=True, help="of the generator")
+    options = parser.parse_args()
+    try:
+        with tempfile.TemporaryDirectory() as temporary:
+            work = (options.work or Path(temporary)).absolute()
+            work.mkdir(parents=True, exist_ok=True)
+            for name in options.stores:
+                print_table(name, options.extents, [measure(name, files, work, options) for files in options.extents])
+    except (BenchError, OSError) as error:
+        print(f"size.py: {error}", file=sys.stderr)
+        return 1
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
