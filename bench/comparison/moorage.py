@@ -2,10 +2,13 @@
 
 import base64
 import os
+import re
+from collections import defaultdict
+from dataclasses import replace
 from pathlib import Path
 
 from .request import Request
-from .rows import Api, Row
+from .rows import MIB, Api, Row
 from .store import BUCKET, NO_METADATA, S3Store
 
 S3_PORT_OFFSET = 70
@@ -49,9 +52,29 @@ class Moorage(S3Store):
 
     def create_user(self) -> tuple[str, str]:
         """Returns the access key and the secret with which the requests are sent."""
-        printed = self.run(self._launcher, "user", "create", "bench", "--grant", f"{BUCKET}:Admin")
+        rights = ("--grant", f"{BUCKET}:Admin", "--cluster-role", "Metrics")
+        printed = self.run(self._launcher, "user", "create", "bench", *rights)
         keys = dict(line.split("=", 1) for line in printed.splitlines() if "=" in line)
         return keys["AWS_ACCESS_KEY_ID"], keys["AWS_SECRET_ACCESS_KEY"]
+
+    def cache_traffic(self) -> tuple[float, float]:
+        metrics = self._cache_metrics()
+        return metrics["hit_bytes_total"], metrics["miss_bytes_total"]
+
+    def occupy_cache(self) -> None:
+        metrics = self._cache_metrics()
+        for number in range(int(metrics["capacity_bytes"] - metrics["used_bytes"]) // MIB):
+            # The cache holds stored bytes, so these must not be compressible.
+            replace(self.put(Api.OBJECTS, f"filler/{number}", MIB), body=os.urandom(MIB).decode("latin-1")).send()
+            self.get(Api.OBJECTS, f"filler/{number}").send()
+
+    def _cache_metrics(self) -> dict[str, float]:
+        """Returns the API server's metrics moorage_cache_*, without that prefix. Those that it lacks are 0."""
+        text = Request(self.port, "GET", "/storage/metrics", self._authorization).send().decode()
+        metrics: dict[str, float] = defaultdict(float)
+        for name, value in re.findall(r"^moorage_cache_(\w+).* (\S+)$", text, re.MULTILINE):
+            metrics[name] += float(value)
+        return metrics
 
     def stop(self) -> None:
         if self._data.exists():

@@ -38,7 +38,7 @@ class Report:
                 f"The rate of {first} as a multiple of each store's, and in brackets its CPU per operation likewise:",
                 _table(["row", "", f"{first}, ops/s", *others], self._summary()),
             ]
-        figures = ["ops/s", "MiB/s", "p99, ms", "CPU, ms", "CPU of wrk, ms"]
+        figures = ["ops/s", "MiB/s", "p99, ms", "CPU, ms", "CPU of wrk, ms", "cache hits"]
         ratios = ["rate ratio (range)", "p99 ratio", "CPU ratio"]
         parts.append(_table(["row", "", "store", *figures, *ratios], self._details()))
         if by_process:
@@ -92,7 +92,9 @@ class Report:
 
 def _figures(row: Row, turns: list[Turn]) -> list[str]:
     throughput = _middle([turn.rate * row.size / MIB for turn in turns]) if row.size >= MIB else ""
-    return [_median(turns, RATE), throughput, *(_median(turns, figure) for figure in (P99, CPU, CLIENT_CPU))]
+    shares = [turn.hit_share for turn in turns if turn.hit_share is not None]
+    hits = f"{median(shares):.1%}" if shares else ""
+    return [_median(turns, RATE), throughput, *(_median(turns, figure) for figure in (P99, CPU, CLIENT_CPU)), hits]
 
 
 def _comparison(ours: list[Turn], theirs: list[Turn]) -> list[str]:

@@ -1,6 +1,6 @@
 """The workloads. Each is one row of the tables."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from enum import Enum
 
 KIB = 1 << 10
@@ -52,6 +52,11 @@ class Row:
         if self.large_set:
             return max(1, amounts.large_set // self.size)
         return max(1, min(MAX_SMALL_SET, amounts.small_set // self.size))
+
+    def numbers(self, amounts: Amounts) -> range:
+        """Returns the entries of the working set. A large set begins after the small one, which a cache may hold."""
+        first = replace(self, large_set=False).entries(amounts) if self.large_set else 0
+        return range(first, first + self.entries(amounts))
 
     def title(self, amounts: Amounts) -> str:
         if self.operation is Operation.LIST:

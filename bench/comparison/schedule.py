@@ -5,7 +5,7 @@ import os
 import sys
 import time
 from collections import Counter, defaultdict
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from .request import Request
 from .rows import MAX_SMALL_SET, Amounts, Operation, Row
@@ -18,6 +18,8 @@ WARMUP = "warm-up"
 # A turn that stores a working set ends by its number of requests, or fails after this time.
 FILL_SECONDS = 1800
 UNLIMITED = 1 << 50
+# A turn on a large set fails if a cache serves more of its bytes.
+MAX_HIT_SHARE = 0.01
 
 
 @dataclass(frozen=True)
@@ -39,7 +41,7 @@ class Plan:
         """Returns an upper bound of the content that the run leaves on the store's disks."""
         rounds = (COLD in self.phases) + (WARM in self.phases) * self.turns + self.warmup_rounds(store)
         return store.copies * sum(
-            row.entries(self.amounts) * row.size * (rounds if row.operation is Operation.PUT else 1)
+            row.numbers(self.amounts).stop * row.size * (rounds if row.operation is Operation.PUT else 1)
             for row in self.rows
             if store.supports(row)
         )
@@ -62,7 +64,7 @@ class Results:
 
 
 class Run:
-    """Entries of one size are numbered. Puts add the next numbers, and a working set is the first ones."""
+    """Entries of one size are numbered. Puts add the next numbers, and the working sets are the first ones."""
 
     def __init__(self, plan: Plan, stores: list[Store], wrk: str) -> None:
         self.results = Results()
@@ -123,7 +125,7 @@ class Run:
                 self._note(f"{phase} {row.name} {store.name}", turn)
 
     def _fill(self, store: Store, row: Row) -> None:
-        stored, wanted = self._stored[store, row.size], row.entries(self._plan.amounts)
+        stored, wanted = self._stored[store, row.size], row.numbers(self._plan.amounts).stop
         if stored >= wanted:
             return
         if store.place([_key(row, number) for number in range(stored, wanted)], row.size):
@@ -147,9 +149,13 @@ class Run:
         if reads is None and is_listing:
             reads = [store.listing(str(row.size))]
         elif reads is None:
-            reads = [store.get(row.api, _key(row, number)) for number in range(row.entries(self._plan.amounts))]
+            reads = [store.get(row.api, _key(row, number)) for number in row.numbers(self._plan.amounts)]
         answer_bytes = MAX_SMALL_SET * len(f"<Key>{_key(row, 0)}</Key>") if is_listing else store.answer_bytes(row.size)
+        if row.large_set:
+            store.occupy_cache()
         turn = run_turn(self._wrk, store, reads, row.clients, self._plan.seconds, UNLIMITED, answer_bytes)
+        if row.large_set and not turn.failure and turn.hit_share and turn.hit_share > MAX_HIT_SHARE:
+            turn = replace(turn, failure=f"the cache has served {turn.hit_share:.0%} of the bytes; raise --large-set")
         # The next turn continues the cycle. Otherwise short turns would read only the start of a large set.
         position = turn.sent % len(reads)
         self._reads[store, row] = reads[position:] + reads[:position]

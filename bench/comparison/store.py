@@ -81,6 +81,14 @@ class Store(ABC):
         """Stores entries without requests. Returns False if the store needs requests."""
         return False
 
+    def cache_traffic(self) -> tuple[float, float]:
+        """Returns how many bytes the store's own cache has served and how many it has lacked; zeros if that is unknown."""
+        return 0, 0
+
+    def occupy_cache(self) -> None:
+        """Leaves the store's own cache no free room, in which it would keep the start of a large set."""
+        return
+
     def stop(self) -> None:
         for child in self._children.values():
             with contextlib.suppress(ProcessLookupError):

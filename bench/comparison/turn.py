@@ -29,6 +29,8 @@ class Turn:
     client_cpu_seconds: float
     # Empty if every request had a successful answer.
     failure: str
+    # The share of the bytes that came from the store's own cache; None if that is unknown, or the cache saw no read.
+    hit_share: float | None
 
     @property
     def rate(self) -> float:
@@ -55,9 +57,11 @@ def run_turn(
     options = ["-t1", f"-c{clients}", f"-d{math.ceil(seconds) + TIMEOUT_SECONDS}", f"--timeout={TIMEOUT_SECONDS}"]
     arguments = [str(value) for value in (file, clients, seconds, limit, requests[0].payload, answer_bytes)]
     command = [wrk, *options, "-s", str(SCRIPT), f"http://{HOST}:{requests[0].port}", "--", *arguments]
+    traffic_before = store.cache_traffic()
     before = store.cpu_seconds()
     summary = _run_wrk(command)
     after = _await_idle(store)
+    hits, misses = (now - then for now, then in zip(store.cache_traffic(), traffic_before, strict=True))
     if requests[0].method != "GET":
         # Unsynced writes would reach the disk in another store's turn.
         os.sync()
@@ -72,7 +76,8 @@ def run_turn(
     elif received < sent * answer_bytes:
         failure = f"{sent:.0f} answers had {received:.0f} bytes instead of {sent * answer_bytes:.0f}"
     cpu = {name: after[name] - before[name] for name in after}
-    return Turn(int(sent), elapsed, p99_us / 1000, cpu, client_cpu, failure)
+    hit_share = hits / (hits + misses) if hits + misses else None
+    return Turn(int(sent), elapsed, p99_us / 1000, cpu, client_cpu, failure, hit_share)
 
 
 def _run_wrk(command: list[str]) -> str:
