@@ -1,6 +1,7 @@
 package io.moorage.client.cache;
 
 import io.moorage.client.form.ExtentDecoder;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.bulk.BufferOutputStream;
 import io.moorage.protocol.v1.Extent;
 import java.io.IOException;
@@ -93,9 +94,12 @@ final class CachedRead {
     /** Fills the missing pieces that the cache admits, and returns those that this read has claimed. */
     private List<Piece> fill(List<Piece> window, boolean hasRoom) throws IOException {
         List<Piece> pieces = new ArrayList<>();
+        FillPolicy policy = cache.fillPolicy();
+        boolean hasCredit = policy.hasCredit();
         for (Piece piece : window) {
             boolean isMissing = piece.isCacheable() && !piece.key().isPurged() && !cache.contains(piece.key());
-            if (isMissing && (cache.isMissedAgain(piece.key()) || hasRoom)) {
+            // A request to a cold store costs far more than a fill that is never hit.
+            if (isMissing && policy.admits(piece.key(), hasRoom, hasCredit || ColdPlaces.isCold(piece.range()))) {
                 pieces.add(piece);
             }
         }

@@ -2,7 +2,6 @@ package io.moorage.client.cache;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Ticker;
-import com.google.common.cache.CacheBuilder;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
@@ -47,8 +46,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Extents never change, so nothing is ever invalidated: each read looks up its entry, and asks here only for the extents that the entry
  * names. Pieces are stored bytes. Those of an encrypted volume are ciphertext, whose key arrives with each look-up.
  *
- * <p><b>Admission.</b> A missing piece is <i>filled</i> if the whole read fits into free memory, or if the piece was missed before and less
- * than the cache's capacity has been missed since. Other pieces stream past the cache, so a scan neither evicts nor copies anything.
+ * <p><b>Admission.</b> A missing piece is <i>filled</i> if the {@link FillPolicy} admits it. Other pieces stream past the cache.
  *
  * <p><b>Fills.</b> A reader claims the pieces that it fills, and others wait for these claims. It writes nothing to its own client while it
  * has claims, so a slow client delays no other. If the fill fails or takes long, the others read the pieces themselves.
@@ -91,8 +89,7 @@ public final class ExtentCache implements MeterBinder, AutoCloseable {
             .<VolumeIdentity, PieceKey.Partition>build()
             .asMap();
 
-    /** The latest misses, as many as the cache has room for. */
-    private final ConcurrentMap<PieceKey, Boolean> missed;
+    private final FillPolicy fillPolicy;
 
     private final ConcurrentMap<PieceKey, Claim> claims = new ConcurrentHashMap<>();
     /** Bounds the memory of running fills; one permit for each piece. */
@@ -130,11 +127,7 @@ public final class ExtentCache implements MeterBinder, AutoCloseable {
                 ? null
                 : new DiskTier(directory, settings.diskBytes(), settings.ttl(), ticker, diskWriter);
         capacityBytes = Math.max(settings.memoryBytes(), settings.diskBytes());
-        missed = CacheBuilder.newBuilder()
-                .concurrencyLevel(1)
-                .maximumSize(capacityBytes / PieceKey.BLOCK_BYTES)
-                .<PieceKey, Boolean>build()
-                .asMap();
+        fillPolicy = new FillPolicy(capacityBytes);
         fillBudget = new Semaphore(Math.toIntExact(settings.memoryBytes() / 8 / PieceKey.BLOCK_BYTES));
     }
 
@@ -210,9 +203,8 @@ public final class ExtentCache implements MeterBinder, AutoCloseable {
         return memory.contains(key) || (disk != null && disk.contains(key));
     }
 
-    /** Remembers that a piece is missing, and returns whether it was missed recently. */
-    boolean isMissedAgain(PieceKey key) {
-        return missed.put(key, true) != null;
+    FillPolicy fillPolicy() {
+        return fillPolicy;
     }
 
     void countMiss(PieceKey key) {
@@ -272,6 +264,7 @@ public final class ExtentCache implements MeterBinder, AutoCloseable {
         }
         if (bytes != null && hitBytes > 0) {
             hits.add(hitBytes);
+            fillPolicy.noteHit(key);
         }
         return bytes;
     }

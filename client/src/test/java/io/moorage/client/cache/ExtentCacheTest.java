@@ -97,6 +97,35 @@ class ExtentCacheTest {
     }
 
     @Test
+    void fillsThatAreNeverHitBecomeRareButAHotFileIsStillTaken() throws IOException {
+        fixture.read(file(100, 14));
+        readEachFile(200, 16, 2);
+        long evictions = fixture.metric("evictions");
+        readEachFile(300, 32, 2);
+        assertThat(fixture.metric("evictions") - evictions)
+                .as("filling all 512 pieces would evict at least as many")
+                .isLessThan(256);
+
+        readEachFile(0, 1, 4);
+        assertThat(fixture.read(HOT)).isZero();
+    }
+
+    @Test
+    void fillsThatAreHitContinueAtTheSecondRead() throws IOException {
+        fixture.read(file(100, 14));
+        assertThat(readEachFile(200, 32, 3)).isEqualTo(32 * 2 * 2 * MIB);
+    }
+
+    /** Reads files of 2 MiB, each several times in a row. Returns how many bytes the origin has delivered. */
+    private long readEachFile(int firstId, int files, int times) throws IOException {
+        long bytes = 0;
+        for (int i = 0; i < files * times; i++) {
+            bytes += fixture.read(file(firstId + i / times, 2));
+        }
+        return bytes;
+    }
+
+    @Test
     void concurrentReadersShareOneFill() throws Exception {
         Future<Long> first = startBlockedFill(fixture.origin(VOLUME));
         List<Future<Long>> others =
