@@ -156,7 +156,7 @@ public final class EncryptedReplicas {
                     || notes.getRevoked() && present.getRing().getKeysCount() == 0) {
                 throw unsafe(group, "this replica has no keys");
             }
-            if (notes.getRevoked() && !stopped.is(group, Cause.REWRITING)) {
+            if (notes.getRevoked() && !stopped.areFilesInUse(group)) {
                 lock(group);
             }
             keys.store(group, present.toBuilder().setNotes(notes).build());
@@ -320,7 +320,7 @@ public final class EncryptedReplicas {
                     .setDedicated(true)
                     .setVolumes(keptVolumes(keys.of(group).getNotes()));
         }
-        if (stopped.is(group, Cause.LOCKED) || stopped.is(group, Cause.REWRITING)) {
+        if (stopped.is(group, Cause.LOCKED) || stopped.areFilesInUse(group)) {
             info.addAllMembers(members(group));
         }
     }

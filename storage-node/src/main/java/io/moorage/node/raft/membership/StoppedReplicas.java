@@ -36,6 +36,7 @@ import org.slf4j.LoggerFactory;
  *  LocalGroups ──┼──▶ FAILED ────────(restart of the node)────────────────────────────┼──▶ LocalGroups
  *                ├──▶ LOCKED ────────(data keys from a member or the operator)────────┤
  *                ├──▶ REWRITING ─────(log and state have the new key)─────────────────┤
+ *                ├──▶ SALVAGING ─────(the state is rebuilt from its readable records)─┤
  *                └──▶ DAMAGED ───────(rebuilt from the other members)─────────────────┘
  * </pre>
  *
@@ -56,8 +57,10 @@ public final class StoppedReplicas {
         OUT_OF_SPACE,
         /** Opens again when it has its data keys. */
         LOCKED,
-        /** Its files are being rewritten with another key, or salvaged. */
+        /** Its files are being rewritten with another key, or without a volume that has migrated. */
         REWRITING,
+        /** Its damaged state is being rebuilt from the readable records. */
+        SALVAGING,
         /** Lacks data that it has acknowledged, so it must not open again. */
         DAMAGED
     }
@@ -109,7 +112,7 @@ public final class StoppedReplicas {
                         switch (each.cause) {
                             case DAMAGED -> ReplicaState.REPLICA_STATE_DAMAGED;
                             case LOCKED -> ReplicaState.REPLICA_STATE_LOCKED;
-                            case REWRITING -> ReplicaState.REPLICA_STATE_REWRITING;
+                            case REWRITING, SALVAGING -> ReplicaState.REPLICA_STATE_REWRITING;
                             case FAILED, STRANDED, OUT_OF_SPACE -> ReplicaState.REPLICA_STATE_FAILED;
                         },
                         each.reason)));
@@ -181,7 +184,7 @@ public final class StoppedReplicas {
 
     /** Checks the log of a suspended replica as a start of the node does, and opens it. */
     synchronized void resume(UUID group) {
-        if (is(group, Cause.LOCKED) || is(group, Cause.REWRITING)) {
+        if (is(group, Cause.LOCKED) || areFilesInUse(group)) {
             inspectAndOpen(group);
         }
     }
@@ -199,11 +202,16 @@ public final class StoppedReplicas {
 
     /** Stops a replica if it runs, and notes that it is about to be salvaged. */
     public synchronized void awaitSalvage(UUID group) throws IOException {
-        suspend(group, Cause.REWRITING, "its state is damaged, and is being salvaged");
+        suspend(group, Cause.SALVAGING, "its state is damaged, and is being salvaged");
     }
 
     public boolean isBeingSalvaged(UUID group) {
-        return is(group, Cause.REWRITING);
+        return is(group, Cause.SALVAGING);
+    }
+
+    /** Whether a rewrite or a salvage is changing the files of a stopped replica. */
+    boolean areFilesInUse(UUID group) {
+        return is(group, Cause.REWRITING) || is(group, Cause.SALVAGING);
     }
 
     /** Opens a damaged replica that a recovery has made its group's only copy, with all that can be salvaged. Blocks that long. */
@@ -315,7 +323,7 @@ public final class StoppedReplicas {
     }
 
     private void checkNotRewriting(UUID group) {
-        if (is(group, Cause.REWRITING)) {
+        if (areFilesInUse(group)) {
             throw CallException.refused(
                     ErrorCode.ERROR_CODE_UNAVAILABLE,
                     "the replica of group " + group + " is being rewritten; try again later");
