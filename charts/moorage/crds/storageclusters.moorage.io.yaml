@@ -5962,7 +5962,7 @@ spec:
                     format: int64
                     type: integer
                   remainingSeconds:
-                    description: "Estimated time until then, in seconds, at the present rate."
+                    description: "Estimated seconds until then, at the present rate; 0 if unknown."
                     type: integer
                   startTime:
                     description: When the move began.

@@ -101,13 +101,19 @@ paths:
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
       summary: 'Check entries, reference counts and extents in all groups against each other, while the volume is in use'
-      parameters: [{name: repair, in: query, description: 'Repair differences between groups: hold lost extents again, free left-over ones', schema: {type: boolean}}]
+      description: 'With `startAfter`, empty at first, the answer comes within seconds and covers one part. Continue with its `next` until that is empty, and repeat a part that fails. Join the lists, add up the numbers of lost, left-over and cold extents and of those in other groups, and take the maximum of the other numbers.'
+      parameters:
+        - {name: repair, in: query, description: 'Repair differences between groups: hold lost extents again, free left-over ones', schema: {type: boolean}}
+        - {name: startAfter, in: query, description: 'The next of the previous part. Without it, the answer comes when the whole check has ended', schema: {type: string}}
+        - {name: elapsedMs, in: query, description: 'Time since the first request of the present stage; without it, there is no secondsLeft', schema: {type: integer}}
       responses: {'200': {description: 'Numbers of checked records, and the differences found', content: {application/json: {schema: {$ref: '#/components/schemas/CheckReport'}}}}, default: {$ref: '#/components/responses/Problem'}}
   '/storage/volumes/{volume}/check-contents':
     parameters: [{$ref: '#/components/parameters/volume'}]
     post:
       summary: Read and verify all copies, shards and cold objects of the next 128 MiB, so that a check knows of damaged ones
-      parameters: [{name: startAfter, in: query, description: The next of the previous answer, schema: {type: string}}]
+      parameters:
+        - {name: startAfter, in: query, description: The next of the previous answer, schema: {type: string}}
+        - {name: elapsedMs, in: query, description: 'Time since the first request of the present stage; without it, there is no secondsLeft', schema: {type: integer}}
       responses: {'200': {description: The bytes read and the damaged copies found, content: {application/json: {schema: {$ref: '#/components/schemas/CheckReportContents'}}}}, default: {$ref: '#/components/responses/Problem'}}
   /storage/snapshot:
     post:
@@ -1118,6 +1124,7 @@ components:
         startedAt: {type: [string, 'null'], format: date-time}
         verifiedAt: {type: [string, 'null'], format: date-time, description: All data of the node has been written or verified since then}
         clockAheadMs: {type: integer, description: "How far its clock is ahead of the API server's, or behind it; 0 unless that is more than a minute"}
+        reclaimableBytes: {type: integer, description: Deleted and moved data that the node is about to free; not included in freeBytes}
         error: {type: string}
         replicas:
           type: array
@@ -1303,6 +1310,12 @@ components:
         skipped: {type: array, items: {type: string}, description: 'Nodes and cold stores that could not be asked, and why'}
         truncated: {type: boolean}
         next: {type: string}
+        progress: {$ref: '#/components/schemas/CheckProgress'}
+    CheckProgress:
+      x-record: CheckReport.Progress
+      type: object
+      description: How far the present stage of a check is. A figure that is not known is null
+      properties: {stage: {type: string}, percent: {type: [integer, 'null']}, secondsLeft: {type: [integer, 'null']}}
     CheckReport:
       x-record: CheckReport
       type: object
@@ -1319,6 +1332,8 @@ components:
         misfits: {type: integer}
         misfitKeys: {type: array, description: Keys that do not fit into the tree of a mountable volume, items: {type: string}}
         faults: {type: array, items: {type: string}, description: 'Wrong reference counts and usage counters, unreadable earlier versions, and what could not be checked; at most 100 of each'}
+        next: {type: string, description: Only in a part of a check. Empty after the last one}
+        progress: {$ref: '#/components/schemas/CheckProgress'}
     SnapshotOfAll:
       x-record: SnapshotInfo.OfAll
       type: object
@@ -1473,6 +1488,8 @@ components:
         reason: {type: string}
         rebalancing: {type: string}
         healing: {type: string}
+        freeing: {type: string, description: How much deleted data is still on the disks}
+        checks: {type: array, items: {type: string}, description: The progress of each running fsck}
         spaceWarning: {type: string}
         publicVolumes: {type: object, additionalProperties: {type: string}}
         ruleWarnings: {type: array, items: {type: string}}

@@ -35,7 +35,7 @@
               <td class="disk">
                 @if(node.answers())
                   @template.parts.meter(node.usedBytes(), node.capacityBytes(), "Used disk space of " + node.name())
-                  <small>${Words.bytes(node.freeBytes())} free of ${Words.bytes(node.capacityBytes())}</small>
+                  <small>${Words.bytes(node.freeBytes())} free of ${Words.bytes(node.capacityBytes())}${node.reclaimableBytes() < 1 << 20 ? "" : ", " + Words.bytes(node.reclaimableBytes()) + " to be freed"}</small>
                   @if(node.verifiedAt() != null)<small>Oldest data verified ${Words.ago(node.verifiedAt().toString())}</small>@endif
                 @endif
               </td>

@@ -24,6 +24,8 @@
             @if(!page.health().healing().isEmpty())${Words.sentence(page.health().healing())}@endif
             @if(!page.health().rebalancing().isEmpty())${Words.sentence(page.health().rebalancing())}@endif
           </p>
+          @if(!page.health().freeing().isEmpty())<p class="muted">${Words.sentence(page.health().freeing())}</p>@endif
+          @for(String check : page.health().checks())<p class="muted">${check}.</p>@endfor
           @if(cluster.oneProcess() && cluster.s3Endpoint() != null)
             <p class="muted">S3 is at <code>${cluster.s3Endpoint()}</code> on the server's own machine or container.</p>
           @endif

@@ -23,6 +23,7 @@ import io.moorage.api.feed.WebhookRights;
 import io.moorage.api.http.AuditLog;
 import io.moorage.api.http.Listener;
 import io.moorage.api.http.RequestPipeline;
+import io.moorage.api.http.RequestQueue;
 import io.moorage.api.kv.Watchers;
 import io.moorage.api.limits.RateLimiter;
 import io.moorage.api.rest.Authenticator;
@@ -272,6 +273,15 @@ public final class ApiServer implements AutoCloseable {
         lifecycleDay.start();
         traffic.start();
         others.forEach(Javalin::start);
+        export(RequestQueue.gauge("thread", this::queuedTasks));
+        export(RequestQueue.gauge("byte-limit", limiter::waitingTransfers));
+    }
+
+    private long queuedTasks() {
+        return RequestQueue.queuedVirtualThreads()
+                + Listener.queuedTasks(server)
+                + s3.queuedTasks()
+                + others.stream().mapToInt(Listener::queuedTasks).sum();
     }
 
     /** The port of the JSON APIs. */

@@ -2,6 +2,7 @@ package io.moorage.api;
 
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.moorage.api.config.ApiConfig;
+import io.moorage.api.http.RequestQueue;
 import io.moorage.api.kubernetes.KubernetesConnection;
 import io.moorage.api.kubernetes.KubernetesControlPlane;
 import io.moorage.api.kubernetes.KubernetesUsers;
@@ -52,6 +53,8 @@ public final class ClusterApiServer implements AutoCloseable {
         client.extentCache().ifPresent(server::export);
         server.setClusterKeys(client::clusterKeys);
         server.export(client.callCounts());
+        server.export(RequestQueue.gauge("upload-memory", client.contentWriter()::waitingUploads));
+        server.export(RequestQueue.gauge("download-memory", client::waitingDownloads));
     }
 
     /** Whether this server knows an access key, and the home groups of some volumes. */

@@ -33,6 +33,7 @@ import io.moorage.api.feed.NotificationTargetsApi;
 import io.moorage.api.feed.WebhookRights;
 import io.moorage.api.feed.WebhooksApi;
 import io.moorage.api.files.BatchWrites;
+import io.moorage.api.files.ChecksApi;
 import io.moorage.api.files.FileReads;
 import io.moorage.api.files.FileWrites;
 import io.moorage.api.files.UnlockedVersionsApi;
@@ -51,9 +52,11 @@ import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.RoutePermission;
 import io.moorage.api.users.Users;
 import io.moorage.api.volumes.AuthorizedVolumes;
+import io.moorage.api.volumes.RunningChecks;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.api.volumes.VolumeSettings;
 import io.moorage.protocol.StoreFormat;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -74,17 +77,23 @@ final class RestRoutes {
             Watchers watchers,
             ApiConfig config) {
         AuthorizedVolumes volumes = new AuthorizedVolumes(access);
+        RunningChecks checks = new RunningChecks(access, InstantSource.system());
         List<Route> routes = new ArrayList<>();
         routes.addAll(administration(
                 server,
                 access.plane(),
-                new HealthApi(access.plane(), policies, users, new WebhookRights(access, users, policies)::paused),
+                new HealthApi(
+                        access.plane(),
+                        policies,
+                        users,
+                        new WebhookRights(access, users, policies)::paused,
+                        checks::describe),
                 new VolumesApi(volumes, policies),
                 new UsersApi(users, policies)));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));
         routes.add(get("/storage/traffic", VIEWER, exchange -> exchange.json(200, traffic.overview())));
         routes.addAll(resources(resources));
-        routes.addAll(files(volumes, name -> storesOwners(access, settings, name)));
+        routes.addAll(files(volumes, new ChecksApi(volumes, checks), name -> storesOwners(access, settings, name)));
         routes.addAll(mounts(volumes, watchers));
         routes.addAll(history(volumes));
         routes.addAll(keys(volumes, watchers));
@@ -153,7 +162,7 @@ final class RestRoutes {
         return settings.isMountable(volume) && access.store(volume).versions().storeFormat() >= StoreFormat.TREES;
     }
 
-    private static List<Route> files(AuthorizedVolumes volumes, Predicate<String> storesOwners) {
+    private static List<Route> files(AuthorizedVolumes volumes, ChecksApi checks, Predicate<String> storesOwners) {
         FileReads reads = new FileReads(volumes);
         FileWrites writes = new FileWrites(volumes, storesOwners);
         return List.of(
@@ -175,8 +184,8 @@ final class RestRoutes {
                 post("/storage/volumes/{volume}/replication", WRITES_ENTRIES, writes::replicate),
                 get("/storage/volumes/{volume}/unreadable", READS_ENTRIES, reads::unreadable),
                 get("/storage/volumes/{volume}/unlocked", MANAGES_VOLUMES, new UnlockedVersionsApi(volumes)::list),
-                post("/storage/volumes/{volume}/check", MANAGES_VOLUMES, reads::check),
-                post("/storage/volumes/{volume}/check-contents", MANAGES_VOLUMES, reads::checkContents));
+                post("/storage/volumes/{volume}/check", MANAGES_VOLUMES, checks::check),
+                post("/storage/volumes/{volume}/check-contents", MANAGES_VOLUMES, checks::checkContents));
     }
 
     private static List<Route> mounts(AuthorizedVolumes volumes, Watchers watchers) {

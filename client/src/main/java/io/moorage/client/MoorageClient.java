@@ -105,6 +105,11 @@ public final class MoorageClient implements AutoCloseable {
         return channels.callCounts();
     }
 
+    /** Returns how many downloads wait for memory. */
+    public int waitingDownloads() {
+        return channels.readBudget().waiting();
+    }
+
     public ContentWriter contentWriter() {
         return writer;
     }

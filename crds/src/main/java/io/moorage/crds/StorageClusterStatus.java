@@ -337,7 +337,7 @@ public record StorageClusterStatus(
             @JsonPropertyDescription("Estimated bytes that are still to be moved, without replication.")
             Long remainingBytes,
 
-            @JsonPropertyDescription("Estimated time until then, in seconds, at the present rate.")
+            @JsonPropertyDescription("Estimated seconds until then, at the present rate; 0 if unknown.")
             Long remainingSeconds) {}
 
     /** Progress of a rolling update. */

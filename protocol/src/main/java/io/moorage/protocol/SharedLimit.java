@@ -86,6 +86,16 @@ public final class SharedLimit {
         }
     }
 
+    /** Returns how many callers wait. */
+    public int waiting() {
+        lock.lock();
+        try {
+            return waiters.size();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Leaves the others asleep, because one user may have hundreds of waiters. */
     private void wakeAdmitted() {
         boolean isNext = true;

@@ -13,15 +13,13 @@ import io.moorage.sdk.model.VolumeInfo;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /** Creates, changes and deletes volumes. The operator carries changes out, so a call may return before its change is in effect. Thread-safe. */
 @NullMarked
 public final class VolumesClient {
     private static final String PATH = "/storage/volumes";
-
-    /** The server answers when it has checked everything. */
-    private static final Duration CHECK_SILENCE = Duration.ofMinutes(30);
 
     private final ApiClient http;
 
@@ -82,8 +80,12 @@ public final class VolumesClient {
 
     /** Checks entries, reference counts and extents against each other. */
     public CheckReport check(String name, boolean repairs) {
-        return http.send(
-                request("POST", name, "/check").query("repair", repairs).maxSilence(CHECK_SILENCE), CheckReport.class);
+        return check(name, repairs, progress -> {});
+    }
+
+    /** Like {@link #check(String, boolean)}, and reports the progress every few seconds. It takes as long as the volume needs. */
+    public CheckReport check(String name, boolean repairs, Consumer<CheckReport.Progress> listener) {
+        return new CheckParts(http, name, listener, System::nanoTime).check(repairs);
     }
 
     /**
@@ -91,11 +93,12 @@ public final class VolumesClient {
      * with the answer's {@code next}.
      */
     public CheckReport.Contents checkContents(String name, String startAfter) {
-        return http.send(
-                request("POST", name, "/check-contents")
-                        .query("startAfter", startAfter)
-                        .maxSilence(CHECK_SILENCE),
-                CheckReport.Contents.class);
+        return http.send(CheckParts.request(name, "/check-contents", startAfter), CheckReport.Contents.class);
+    }
+
+    /** Makes the storage nodes read all contents of a volume, reports the progress, and returns the sum of the parts. */
+    public CheckReport.Contents checkAllContents(String name, Consumer<CheckReport.Progress> listener) {
+        return new CheckParts(http, name, listener, System::nanoTime).checkContents();
     }
 
     /** Searches a part of a volume for files that have lost bytes. Start with "", and continue with the page's {@code next}. */

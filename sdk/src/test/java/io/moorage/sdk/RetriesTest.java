@@ -12,6 +12,7 @@ import io.moorage.sdk.http.AnswerOrigin;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.model.CheckReport;
 import io.moorage.sdk.model.FileBatch;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -99,6 +100,30 @@ class RetriesTest {
         return answer(
                 status,
                 "{\"type\":\"https://moorage.io/problems/" + code + "\",\"detail\":\"why\",\"currentVersion\":\"9\"}");
+    }
+
+    @Test
+    void checkRepeatsOnlyThePartThatAProxyHasCut() {
+        script.add(answer(
+                200,
+                "{\"entries\":5,\"faults\":[\"a\"],\"next\":\"one\",\"progress\":{\"stage\":\"s\",\"percent\":7}}"));
+        script.add(answer(504, "<html>Gateway Timeout</html>"));
+        script.add(answer(200, "{\"entries\":5,\"lostExtents\":1,\"faults\":[\"a\",\"b\"],\"next\":\"two\"}"));
+        script.add(answer(200, "{\"lostExtents\":2,\"unreadableKeys\":[\"k\"],\"next\":\"\"}"));
+        List<CheckReport.Progress> shown = new CopyOnWriteArrayList<>();
+        assertThat(api.volumes().check("v", false, shown::add))
+                .isEqualTo(new CheckReport(5, 0, 0, 0, 0, 3, 0, 0, List.of("k"), 0, List.of(), List.of("a", "b")));
+        assertThat(shown).containsExactly(new CheckReport.Progress("s", 7, null));
+        assertThat(requests.stream()
+                        .map(request -> request.getRequestURI().getQuery().replaceFirst("&.*", "")))
+                .containsExactly("startAfter=", "startAfter=one", "startAfter=one", "startAfter=two");
+    }
+
+    @Test
+    void wholeCheckOfAnEarlierReleaseReplacesTheParts() {
+        script.add(answer(200, "{\"lostExtents\":1,\"next\":\"one\"}"));
+        script.add(answer(200, "{\"lostExtents\":2}"));
+        assertThat(api.volumes().check("v", false).lostExtents()).isEqualTo(2);
     }
 
     private List<String> headers(String name) {

@@ -31,15 +31,18 @@ import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ExtentList;
 import io.moorage.protocol.v1.ExtentOwner;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.ExtentSource;
 import io.moorage.protocol.v1.HoldExtents;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.SetClosed;
@@ -57,6 +60,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -542,6 +546,84 @@ class DataGroupsTest {
             assertThat(get(store, file.getKey(), CallOptions.DEFAULT))
                     .as(file.getKey())
                     .isEqualTo(file.getValue());
+        }
+    }
+
+    /** No group holds the extents of the files. The backlog of releases makes the audit compare 256 ranges of ids. */
+    @Test
+    void checkInPartsFindsWhatAWholeCheckFindsAlsoAcrossARestart() throws Exception {
+        VolumeRef volume = start(3, Map.of()).volume();
+        GroupId other = snapshot().ledGroups().stream()
+                .map(group -> group.id())
+                .filter(group -> !group.equals(volume.group()))
+                .findFirst()
+                .orElseThrow();
+        long owner = cluster.status("photos").volume().getOwnerId();
+        Random random = new Random(1);
+        for (int file = 0; file < 230; file++) {
+            ExtentList.Builder extents = ExtentList.newBuilder().setOpenedAtMs(System.currentTimeMillis());
+            extents.addExtentsBuilder()
+                    .setIdHigh(random.nextLong())
+                    .setIdLow(random.nextLong() | StoreLimits.INLINE_IDS)
+                    .setGroupId(other.toBytes())
+                    .setOwnerId(owner)
+                    .setLength(5)
+                    .setStoredLength(5);
+            Put.Builder put = Put.newBuilder()
+                    .setKey("file-" + file)
+                    .setContent(Content.newBuilder().setStored(extents));
+            cluster.client()
+                    .submit(
+                            volume.group(),
+                            Command.newBuilder()
+                                    .setVolumeId(volume.id())
+                                    .setPut(put)
+                                    .build(),
+                            CallOptions.DEFAULT);
+            if (file >= 120) {
+                cluster.client()
+                        .store(volume)
+                        .delete("file-" + file, Precondition.getDefaultInstance(), CallOptions.DEFAULT);
+            }
+        }
+        VolumeCheck whole = VolumeCheck.run(cluster.client(), volume, false);
+        assertThat(whole.extents().lost()).isEqualTo(120);
+        assertThat(whole.unreadableKeys()).hasSize(100);
+
+        List<VolumeCheck.Part> parts = new ArrayList<>();
+        String after = "";
+        do {
+            VolumeCheck.Request request = new VolumeCheck.Request(false, after, Duration.ZERO, true);
+            VolumeCheck.Part part = await().atMost(TIMEOUT)
+                    .pollDelay(Duration.ZERO)
+                    .ignoreException(MoorageException.class)
+                    .until(() -> VolumeCheck.runPart(cluster.client(), volume, request), any -> true);
+            parts.add(part);
+            if (part.stage().contains("extents") && part.done().orElse(0) == 0.5) {
+                cluster.stop(0);
+                cluster.start(0);
+                awaitStoreFormat();
+            }
+            after = part.next();
+        } while (!after.isEmpty());
+        assertThat(parts.stream().map(part -> part.found().extents().lost()).filter(lost -> lost > 0))
+                .as("a part without time ends after one lost extent")
+                .hasSize(120)
+                .containsOnly(1L);
+        assertThat(parts)
+                .anyMatch(
+                        part -> part.stage().contains("extents") && part.done().orElse(0) == 0.5);
+        assertThat(parts.stream().flatMap(part -> part.found().unreadableKeys().stream()))
+                .containsExactlyElementsOf(whole.unreadableKeys());
+        assertThat(parts.stream().flatMap(part -> part.found().faults().stream()))
+                .containsExactlyElementsOf(whole.faults());
+
+        String position = parts.get(0).next();
+        VolumeRef second = cluster.volume("second").volume();
+        for (String wrong : List.of(position, "?", "AQ")) {
+            VolumeCheck.Request request = new VolumeCheck.Request(false, wrong, Duration.ZERO, true);
+            assertThatThrownBy(() -> VolumeCheck.runPart(cluster.client(), second, request))
+                    .hasMessageContaining("is not the `next`");
         }
     }
 

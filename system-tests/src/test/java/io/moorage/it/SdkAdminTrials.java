@@ -97,6 +97,9 @@ record SdkAdminTrials(SdkTrials trials, ApiServerFixture server) {
         trials.direct.keys(volume).put("k", "v");
         trials.read(api -> api.volumes().check(volume, false).entries());
         trials.read(api -> api.volumes().checkContents(volume, "").next());
+        trials.read(api -> api.volumes().check(volume, false, progress -> {}).entries());
+        trials.read(
+                api -> api.volumes().checkAllContents(volume, progress -> {}).next());
         trials.read(api -> api.volumes().unreadable(volume, ""));
         trials.read(api -> api.volumes().unlockedVersions(volume, ""));
         trials.read(api -> api.volumes().exclusiveMounts(volume));

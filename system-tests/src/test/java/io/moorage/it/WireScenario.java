@@ -47,7 +47,10 @@ final class WireScenario {
             "verifiedAt",
             "oneProcess",
             "s3Endpoint",
-            "clockAheadMs");
+            "clockAheadMs",
+            "reclaimableBytes",
+            "freeing",
+            "checks");
 
     /** The body is a null node unless it is JSON. */
     record Exchange(String request, int status, String contentType, JsonNode body) {

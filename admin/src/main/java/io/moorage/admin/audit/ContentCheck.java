@@ -49,9 +49,11 @@ import org.slf4j.LoggerFactory;
  * @param unverified extents that lack a good copy, or enough shards, unless a skipped member has them
  * @param skipped members and cold stores that could not be asked, and why; one sentence each
  * @param next where the next step starts; "" after the last one
+ * @param done how much of the volume's extents all steps so far have read, from 0 to 1
  */
 @NullMarked
-public record ContentCheck(long bytes, long badCopies, long unverified, List<String> skipped, String next) {
+public record ContentCheck(
+        long bytes, long badCopies, long unverified, List<String> skipped, String next, double done) {
     private static final int STEP_EXTENTS = 500;
     private static final long STEP_BYTES = 128L << 20;
 
@@ -62,7 +64,11 @@ public record ContentCheck(long bytes, long badCopies, long unverified, List<Str
     private static final Pattern POSITION = Pattern.compile("(\\d{1,6})(?:-([0-9a-f]{16})([0-9a-f]{16}))?");
 
     /** A list of extents in the home group. */
-    private record Source(Volume volume, boolean isBorrowed) {}
+    private record Source(Volume volume, boolean isBorrowed) {
+        long extents() {
+            return isBorrowed ? volume.getBorrowedExtents() : volume.getUsage().getExtents();
+        }
+    }
 
     private record Holder(GroupId group, long owner) {}
 
@@ -83,7 +89,7 @@ public record ContentCheck(long bytes, long badCopies, long unverified, List<Str
         List<Source> sources = sources(client, ref);
         int index = Integer.parseInt(position.group(1));
         if (index >= sources.size()) {
-            return new ContentCheck(0, 0, 0, List.of(), "");
+            return new ContentCheck(0, 0, 0, List.of(), "", 1);
         }
         Extent.Builder after = Extent.newBuilder();
         if (position.group(2) != null) {
@@ -108,9 +114,11 @@ public record ContentCheck(long bytes, long badCopies, long unverified, List<Str
             }
         }
         String next = index + 1 < sources.size() ? Integer.toString(index + 1) : "";
+        double doneOfSource = 1;
         if (page.getMore() || taken < page.getExtentsCount()) {
             Extent last = page.getExtents(taken - 1).getExtent();
             next = String.format(Locale.ROOT, "%d-%016x%016x", index, last.getIdHigh(), last.getIdLow());
+            doneOfSource = shareBelow(last.getIdHigh());
         }
         Set<String> skipped = new TreeSet<>();
         long badCopies = cold.isEmpty() ? 0 : readCold(client, ref.group(), cold, skipped);
@@ -120,7 +128,19 @@ public record ContentCheck(long bytes, long badCopies, long unverified, List<Str
             badCopies += counts.badCopies();
             unverified += counts.unverified();
         }
-        return new ContentCheck(bytes, badCopies, unverified, List.copyOf(skipped), next);
+        double done = (extents(sources.subList(0, index))
+                        + doneOfSource * sources.get(index).extents())
+                / Math.max(1, extents(sources));
+        return new ContentCheck(bytes, badCopies, unverified, List.copyOf(skipped), next, done);
+    }
+
+    /** Returns which share of all extents comes before an id in a listing. Ids are random, and listed in unsigned order. */
+    static double shareBelow(long idHigh) {
+        return (idHigh >>> 11) * 0x1p-53;
+    }
+
+    private static long extents(List<Source> sources) {
+        return sources.stream().mapToLong(Source::extents).sum();
     }
 
     /** Returns how many of the extents are lost. */

@@ -128,7 +128,7 @@ public final class ExtentAudit {
                     groups.add(group);
                 }
             });
-            steps.add(() -> audit(cluster, home, volume, groups));
+            steps.add(() -> run(prepare(cluster, home, volume, groups)));
         }
         return steps;
     }
@@ -146,32 +146,44 @@ public final class ExtentAudit {
 
     /** Audits one volume, and those from which it borrows extents. */
     public Findings audit(ClusterSnapshot cluster, VolumeRef ref) {
-        Findings findings = Findings.NONE;
-        for (Volume volume : new Lenders(volumes(ref.group()).getVolumesList()).withLenders(ref.id())) {
-            Set<GroupId> groups = new HashSet<>();
-            for (GroupSnapshot group : cluster.ledGroups()) {
-                if (extents.owners(group.id()).stream().anyMatch(owner -> owner.getId() == volume.getOwnerId())) {
-                    groups.add(group.id());
-                }
-            }
-            findings = findings.plus(audit(cluster, ref.group(), volume, groups));
-        }
-        return findings;
+        return new Lenders(volumes(ref.group()).getVolumesList())
+                .withLenders(ref.id()).stream()
+                        .map(volume -> run(prepare(cluster, ref.group(), volume.getId())))
+                        .reduce(Findings.NONE, Findings::plus);
+    }
+
+    /** Prepares the audit of one volume; empty if it has nothing in data groups, is gone, or is migrating. */
+    Optional<VolumeAudit> prepare(ClusterSnapshot cluster, GroupId home, long volumeId) {
+        return volumes(home).getVolumesList().stream()
+                .filter(volume -> volume.getId() == volumeId)
+                .findFirst()
+                .flatMap(volume -> {
+                    Set<GroupId> groups = new HashSet<>();
+                    for (GroupSnapshot group : cluster.ledGroups()) {
+                        if (extents.owners(group.id()).stream()
+                                .anyMatch(owner -> owner.getId() == volume.getOwnerId())) {
+                            groups.add(group.id());
+                        }
+                    }
+                    return prepare(cluster, home, volume, groups);
+                });
     }
 
     /** @param owning groups that hold extents of the volume */
-    private Findings audit(ClusterSnapshot cluster, GroupId home, Volume volume, Set<GroupId> owning) {
+    private Optional<VolumeAudit> prepare(ClusterSnapshot cluster, GroupId home, Volume volume, Set<GroupId> owning) {
         Set<GroupId> groups = new HashSet<>(owning);
         ColdPlaces.inGroups(volume)
                 .forEach(placement -> groups.add(cluster.current(GroupId.of(placement.getGroupId()))));
         if (groups.isEmpty() || volume.getMigration().getSealed()) {
-            return Findings.NONE;
+            return Optional.empty();
         }
         List<ByteString> covered = groups.stream().map(GroupId::toBytes).toList();
+        return Optional.of(new VolumeAudit(client, cluster, home, volume, covered, grace, mends));
+    }
+
+    private static Findings run(Optional<VolumeAudit> audit) {
         try {
-            return new VolumeAudit(client, cluster, home, volume, covered, grace, mends)
-                    .run()
-                    .findings();
+            return audit.isEmpty() ? Findings.NONE : audit.get().run().findings();
         } catch (IOException e) {
             // Only cold stores throw this.
             throw new UncheckedIOException(e);

@@ -1,5 +1,6 @@
 package io.moorage.admin.audit;
 
+import com.google.common.base.Stopwatch;
 import com.google.common.collect.ArrayListMultimap;
 import com.google.common.collect.ListMultimap;
 import com.google.common.collect.Lists;
@@ -30,7 +31,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -160,6 +165,28 @@ public final class VolumeAudit {
     /** Compares the next range of ids. Returns the differences after the last one. */
     public Optional<Differences> step() throws IOException {
         depth = depth < 0 ? depth() : depth;
+        compareRange(0, () -> false);
+        return ++digits < 1 << (4 * depth) ? Optional.empty() : Optional.of(differences());
+    }
+
+    /**
+     * Makes one step where another audit has stopped. Each lost extent costs several calls, so a step that finds some ends after a time.
+     *
+     * @param from the lowest high half of an id that is still to be compared, unsigned
+     * @return the same for the next step; empty after the last one
+     */
+    OptionalLong stepFrom(long from, Duration time) throws IOException {
+        depth = depth();
+        digits = ColdObjects.shard(Extent.newBuilder().setIdHigh(from).build(), depth);
+        Stopwatch watch = Stopwatch.createStarted();
+        OptionalLong stop = compareRange(from, () -> lost > 0 && watch.elapsed().compareTo(time) >= 0);
+        return stop.isPresent() || digits + 1 == 1 << (4 * depth)
+                ? stop
+                : OptionalLong.of((digits + 1L) << (Long.SIZE - 4 * depth));
+    }
+
+    /** Compares the ids that begin with {@link #digits}, from a high half on. Returns the high half before which it has ended early. */
+    private OptionalLong compareRange(long from, BooleanSupplier isTimeUp) throws IOException {
         // Records first: an extent that moves in between has a young copy, which is no difference.
         ListExtentsResponse known = client.extents().listShard(home, volume.getId(), presentVersion(), depth, digits);
         listedAtMs = known.getNowMs();
@@ -171,9 +198,20 @@ public final class VolumeAudit {
             listing.copies().forEach(held -> copies.put(held.extent().getIdHigh(), new Copy(place, held)));
         }
         List<Copy> unused = new ArrayList<>();
-        Map<Long, List<StoredExtent>> byHighHalf = known.getExtentsList().stream()
-                .collect(Collectors.groupingBy(extent -> extent.getExtent().getIdHigh()));
-        for (Map.Entry<Long, List<StoredExtent>> same : byHighHalf.entrySet()) {
+        NavigableMap<Long, List<StoredExtent>> byHighHalf = known.getExtentsList().stream()
+                .collect(Collectors.groupingBy(
+                        extent -> extent.getExtent().getIdHigh(),
+                        () -> new TreeMap<>(Long::compareUnsigned),
+                        Collectors.toList()));
+        copies.keySet().removeIf(high -> Long.compareUnsigned(high, from) < 0);
+        OptionalLong stop = OptionalLong.empty();
+        for (Map.Entry<Long, List<StoredExtent>> same :
+                byHighHalf.tailMap(from, true).entrySet()) {
+            if (isTimeUp.getAsBoolean()) {
+                stop = OptionalLong.of(same.getKey());
+                copies.keySet().removeIf(high -> Long.compareUnsigned(high, same.getKey()) >= 0);
+                break;
+            }
             compare(same.getValue(), copies.removeAll(same.getKey()), unused);
         }
         Lists.partition(lostCold, MAX_NOTED).forEach(part -> client.extents().noteColdLosses(home, part, List.of()));
@@ -183,9 +221,12 @@ public final class VolumeAudit {
             unused.addAll(copies.values());
         }
         release(unused.stream().filter(this::isOld).toList());
-        return ++digits < 1 << (4 * depth)
-                ? Optional.empty()
-                : Optional.of(new Differences(new ExtentAudit.Findings(referenced, lost, leftOver), unmended, orphans));
+        return stop;
+    }
+
+    /** Returns what the steps so far have found. */
+    Differences differences() {
+        return new Differences(new ExtentAudit.Findings(referenced, lost, leftOver), unmended, orphans);
     }
 
     /** With a backlog of releases, a place has an unknown number of further copies. */

@@ -271,8 +271,8 @@ public interface ControlPlane extends AutoCloseable {
      */
     JobList jobs(boolean withIdle);
 
-    /** Runs a {@link VolumeCheck}. */
-    VolumeCheck check(VolumeRef volume, boolean repair);
+    /** Runs a part of a {@link VolumeCheck}. */
+    VolumeCheck.Part check(VolumeRef volume, VolumeCheck.Request request);
 
     /** Makes a step of a {@link ContentCheck}. */
     ContentCheck checkContents(VolumeRef volume, String startAfter);

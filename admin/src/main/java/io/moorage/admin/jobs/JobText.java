@@ -24,14 +24,6 @@ public final class JobText {
                         ? " of " + ByteSize.format(LongMath.saturatedAdd(job.getDoneBytes(), job.getLeftBytes()))
                         : "")
                 + (job.getBytesPerSecond() > 0 ? ", " + ByteSize.format(job.getBytesPerSecond()) + "/s" : "")
-                + (job.hasSecondsLeft() ? ", " + roughly(job.getSecondsLeft()) + " left" : "");
-    }
-
-    /** Rounds up to seconds, minutes or hours. */
-    public static String roughly(long seconds) {
-        if (seconds < 100) {
-            return seconds + " s";
-        }
-        return seconds < 100 * 60 ? (seconds + 59) / 60 + " min" : (seconds - 1) / 3600 + 1 + " h";
+                + (job.hasSecondsLeft() ? ", " + TimeLeft.roughly(job.getSecondsLeft()) + " left" : "");
     }
 }

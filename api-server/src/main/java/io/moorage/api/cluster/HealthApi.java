@@ -11,6 +11,9 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.DamagedReplicas;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.cluster.NodeReport;
+import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.sdk.model.HealthReport;
 import java.io.IOException;
@@ -27,6 +30,7 @@ import java.util.stream.Collectors;
 /** Liveness and readiness of this server, and the health of the whole cluster, at /storage/health. */
 public final class HealthApi {
     private static final int MAX_NAMED_VOLUMES = 10;
+    private static final long MIN_SHOWN_BYTES = 1 << 20;
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
     /** Readiness needs no credentials, so the cluster's answer is cached for this time. */
@@ -38,13 +42,20 @@ public final class HealthApi {
     private final ControlPlane plane;
     private final Policies policies;
     private final RuleWarnings rules;
+    private final Supplier<List<String>> runningChecks;
     private final ReentrantLock probing = new ReentrantLock();
     private volatile Probe last;
 
     /** @param failure null if the cluster has answered */
     private record Probe(long nanos, String failure) {}
 
-    public HealthApi(ControlPlane plane, Policies policies, Users users, Supplier<List<String>> pausedWebhooks) {
+    public HealthApi(
+            ControlPlane plane,
+            Policies policies,
+            Users users,
+            Supplier<List<String>> pausedWebhooks,
+            Supplier<List<String>> runningChecks) {
+        this.runningChecks = runningChecks;
         this.rules = new RuleWarnings(users, policies, pausedWebhooks);
         this.policies = policies;
         this.plane = plane;
@@ -156,7 +167,26 @@ public final class HealthApi {
                         publicVolumes(volumes),
                         showsRules ? rules.list(names) : List.of(),
                         volumes.stream().map(VolumeJson::of).toList(),
-                        nodes.stream().map(NodesApi::json).toList()));
+                        nodes.stream().map(NodesApi::json).toList(),
+                        freeing(cluster),
+                        unavailable ? List.of() : runningChecks.get()));
+    }
+
+    /**
+     * Says how much deleted data is still on the disks, from the nodes' counters; "" if there is next to none. The outboxes of home groups
+     * do not know the sizes of the extents that they release.
+     */
+    static String freeing(ClusterSnapshot cluster) {
+        long bytes =
+                cluster.nodes().stream().mapToLong(NodeReport::reclaimableBytes).sum();
+        boolean hasMore = cluster.nodes().stream()
+                .flatMap(node -> node.replicas().stream())
+                .anyMatch(ReplicaInfo::getHasReleases);
+        if (bytes < MIN_SHOWN_BYTES) {
+            return hasMore ? "deleted data waits to be freed; its size is not known yet" : "";
+        }
+        return (hasMore || !cluster.isComplete() ? "at least " : "") + ByteSize.format(bytes)
+                + " of deleted data waits to be freed" + (cluster.nodes().size() > 1 ? ", counting all copies" : "");
     }
 
     /** The operator cannot record its warning if the resources are on the full disk too, as in a local cluster. */

@@ -122,7 +122,8 @@ public final class NodesApi {
                 status.view().error(),
                 status.view().replicas().stream().map(NodesApi::replica).toList(),
                 info.getVerifiedMs() == 0 ? null : Instant.ofEpochMilli(info.getVerifiedMs()),
-                info.getClockAheadMs());
+                info.getClockAheadMs(),
+                status.view().reclaimableBytes());
     }
 
     private static NodeStatus.Replica replica(ReplicaInfo replica) {

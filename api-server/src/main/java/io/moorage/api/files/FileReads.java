@@ -1,8 +1,6 @@
 package io.moorage.api.files;
 
 import io.javalin.http.Context;
-import io.moorage.admin.audit.ContentCheck;
-import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.history.StateSelector;
 import io.moorage.api.history.StateSelector.SelectedKey;
@@ -13,7 +11,6 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.EntryReader;
 import io.moorage.client.VolumeStore.UnreadableEntries;
-import io.moorage.protocol.v1.CheckReferencesResponse;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.Extent;
@@ -218,41 +215,6 @@ public final class FileReads {
                                 .map(kept ->
                                         new CheckReport.DamagedVersion(unreadable(kept.getEntry()), kept.getWhere()))
                                 .toList()));
-    }
-
-    /** Checks the volume's entries, reference counts and extents against each other; repairs differences with ?repair=true. */
-    public void check(HttpExchange exchange) throws IOException {
-        VolumeCheck check = volumes.check(exchange, exchange.pathParam("volume"), exchange.flag("repair"));
-        CheckReferencesResponse references = check.references();
-        exchange.json(
-                200,
-                new CheckReport(
-                        references.getEntries(),
-                        references.getVersions(),
-                        references.getHistory(),
-                        references.getExtents(),
-                        check.extents().extents(),
-                        check.extents().lost(),
-                        check.extents().leftOver(),
-                        check.coldExtents(),
-                        check.unreadableKeys(),
-                        references.getMisfits(),
-                        references.getMisfitKeysList(),
-                        check.faults()));
-    }
-
-    /** Makes the storage nodes read the next part of the volume's contents. */
-    public void checkContents(HttpExchange exchange) throws IOException {
-        ContentCheck step = volumes.checkContents(exchange, exchange.pathParam("volume"), exchange.query("startAfter"));
-        exchange.json(
-                200,
-                new CheckReport.Contents(
-                        step.bytes(),
-                        step.badCopies(),
-                        step.unverified(),
-                        step.skipped(),
-                        !step.next().isEmpty(),
-                        step.next()));
     }
 
     private static CheckReport.DamagedFile unreadable(Entry entry) {

@@ -105,6 +105,13 @@ public final class Listener {
         });
     }
 
+    /** Returns how many tasks wait for a platform thread of a server; nearly all of them are requests. */
+    public static int queuedTasks(Javalin javalin) {
+        return javalin.jettyServer().server().getThreadPool() instanceof QueuedThreadPool pool
+                ? pool.getQueueSize()
+                : 0;
+    }
+
     /** Stops accepting requests, waits up to {@code server.shutdown-seconds} for the running ones, then aborts them. */
     public static void stop(Javalin javalin) {
         try {

@@ -11,6 +11,7 @@ import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.admin.control.ControlPlane.VolumeUpdate;
 import io.moorage.admin.control.GroupControl;
 import io.moorage.admin.control.ManagedVolume;
+import io.moorage.admin.jobs.TimeLeft;
 import io.moorage.api.cluster.ResourceAccess;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.security.token.TokenVerifier;
@@ -156,7 +157,8 @@ public final class KubernetesControlPlane implements ControlPlane {
                 .orElseThrow(() -> new MoorageException(
                         ErrorCode.ERROR_CODE_UNAVAILABLE,
                         "volume '" + name + "' is still being created: "
-                                + ManagedVolumes.of(there, live).reason(),
+                                + ManagedVolumes.of(there, live, watch.cluster())
+                                        .reason(),
                         0,
                         false,
                         Duration.ofSeconds(1),
@@ -258,8 +260,8 @@ public final class KubernetesControlPlane implements ControlPlane {
     }
 
     @Override
-    public VolumeCheck check(VolumeRef volume, boolean repair) {
-        return VolumeCheck.run(client, volume, repair);
+    public VolumeCheck.Part check(VolumeRef volume, VolumeCheck.Request request) {
+        return VolumeCheck.runPart(client, volume, request);
     }
 
     @Override
@@ -292,8 +294,8 @@ public final class KubernetesControlPlane implements ControlPlane {
                 // Server-side apply leaves an empty object when the operator removes the field.
                 .filter(moving -> moving.message() != null)
                 .map(moving -> moving.message() + "; " + ByteSize.format(moving.movedBytes()) + " done, about "
-                        + ByteSize.format(moving.remainingBytes()) + " left, "
-                        + (moving.remainingSeconds() / 60 + 1) + " min")
+                        + ByteSize.format(moving.remainingBytes()) + " left"
+                        + (moving.remainingSeconds() > 0 ? ", " + TimeLeft.roughly(moving.remainingSeconds()) : ""))
                 .orElse("");
     }
 

@@ -466,7 +466,7 @@ final class KubernetesVolumes implements VolumeSettings {
     }
 
     private ManagedVolume show(Volume volume) {
-        ManagedVolume shown = ManagedVolumes.of(volume, live)
+        ManagedVolume shown = ManagedVolumes.of(volume, live, watch.cluster())
                 .withRateLimits(RateLimitSpecs.limits(volume.getSpec().rateLimits()))
                 .withCoding(
                         VolumeResources.erasureCoding(volume.getSpec()),

@@ -3,7 +3,8 @@ package io.moorage.api.kubernetes;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.client.VolumeRef;
-import io.moorage.crds.Moorage;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.DeletedVolume;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeStatus;
@@ -22,7 +23,7 @@ final class ManagedVolumes {
     private ManagedVolumes() {}
 
     /** The volume as the REST API shows it: the spec from the resource, usage and health from its home group. */
-    static ManagedVolume of(Volume resource, LiveCluster live) {
+    static ManagedVolume of(Volume resource, LiveCluster live, Optional<StorageCluster> cluster) {
         Optional<VolumeRef> home = VolumeResources.home(resource);
         int replicas = resource.getSpec().replicas();
         if (VolumeResources.isBeingDeleted(resource)) {
@@ -55,9 +56,7 @@ final class ManagedVolumes {
         ManagedVolume status =
                 ManagedVolume.of(merged(resource, home, live), home.get().group(), replicas, live.snapshot());
         // Only the operator knows whether a key is lost.
-        Optional<String> lostKey = VolumeResources.condition(resource, Moorage.DEGRADED)
-                .filter(degraded -> Moorage.S3_KEY_LOST.equals(degraded.getReason()))
-                .map(Condition::getMessage);
+        Optional<String> lostKey = lostKey(resource.getMetadata().getName(), cluster);
         Optional<String> refused =
                 lostKey.or(() -> VolumeProgress.refusal(resource).map(Condition::getMessage));
         Optional<String> unapplied =
@@ -73,6 +72,13 @@ final class ManagedVolumes {
                     status.members());
         }
         return status;
+    }
+
+    /** Says that objects of a volume cannot be decrypted; empty unless the operator has found such objects. */
+    static Optional<String> lostKey(String volume, Optional<StorageCluster> cluster) {
+        return cluster.map(StorageCluster::getStatus)
+                .filter(status -> status.volumesWithLostKeys().contains(volume))
+                .map(status -> ClusterSnapshot.describeLostKey(volume));
     }
 
     /** A volume that does not exist any more, and whose data the storage nodes have. */

@@ -16,6 +16,7 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ public final class RateLimiter {
 
     private final Map<Owner, Map<Unit, Counter>> refusals = new EnumMap<>(Owner.class);
     private final Counter pacedSeconds;
+    private final AtomicInteger waiting = new AtomicInteger();
 
     /**
      * @param ofUser present limits of a user; called once a second for each running transfer
@@ -121,8 +123,18 @@ public final class RateLimiter {
     }
 
     void sleep(long nanos) throws InterruptedException {
-        sleeper.park(nanos);
+        waiting.incrementAndGet();
+        try {
+            sleeper.park(nanos);
+        } finally {
+            waiting.decrementAndGet();
+        }
         pacedSeconds.increment(nanos / 1e9);
+    }
+
+    /** Returns how many transfers wait for a byte limit now. */
+    public int waitingTransfers() {
+        return waiting.get();
     }
 
     private static String word(Enum<?> value) {

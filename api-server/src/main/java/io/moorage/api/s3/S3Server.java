@@ -94,7 +94,7 @@ public final class S3Server implements AutoCloseable {
                 registry,
                 policies,
                 new Websites(registry, authorization, policies, new ObjectReads(encryption)),
-                new HealthApi(plane, policies, users, List::of),
+                new HealthApi(plane, policies, users, List::of, List::of),
                 sts,
                 config,
                 metrics,
@@ -110,6 +110,11 @@ public final class S3Server implements AutoCloseable {
     /** Sets where the keys for SSE-S3 come from, in place of the files that the configuration names. */
     public void setClusterKeys(Supplier<ClusterKeys> source) {
         clusterKeys = source;
+    }
+
+    /** Returns how many tasks of the port for S3 wait for a thread. */
+    public int queuedTasks() {
+        return server == null ? 0 : Listener.queuedTasks(server);
     }
 
     /** Serves S3 below /s3 and /aws-s3 of another server. */

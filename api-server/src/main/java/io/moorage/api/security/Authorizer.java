@@ -400,6 +400,13 @@ public final class Authorizer {
         });
     }
 
+    /** Whether {@link #checkNotDenied} would refuse. */
+    public boolean isDenied(String action, Scope scope) {
+        return byPolicies(new Permission(action, Access.ADMIN), scope)
+                .filter(decision -> !decision.allowed())
+                .isPresent();
+    }
+
     /**
      * Checks that the principal may delete a volume. The cluster role Operator is not enough, because data may be lost.
      *

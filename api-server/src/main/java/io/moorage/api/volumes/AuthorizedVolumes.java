@@ -127,18 +127,22 @@ public record AuthorizedVolumes(VolumeAccess volumes) {
         return volumes.stores().apply(findVisible(exchange, volume)).history();
     }
 
-    /** Checks the consistency of a volume, for a caller who may manage all of it. */
-    public VolumeCheck check(HttpExchange exchange, String volume, boolean repair) {
+    /** Makes a part of a check of a volume's consistency, for a caller who may manage all of it. */
+    public VolumeCheck.Part check(HttpExchange exchange, String volume, VolumeCheck.Request request) {
         exchange.authorizer().check(Authorizer.Permission.MANAGE, Authorizer.Scope.below(volume, ""));
-        VolumeCheck check = volumes.check(volume, repair);
+        Authorizer.Scope bucket = Authorizer.Scope.bucket(volume, "");
+        boolean mayList = !exchange.authorizer().isDenied("s3:ListBucket", bucket)
+                && !exchange.authorizer().isDenied("s3:ListBucketVersions", bucket);
+        VolumeCheck.Part part = volumes.check(volume, mayList ? request : request.hidingKeys());
+        VolumeCheck check = part.found();
         // Findings name keys, also those of earlier states.
         if (!check.unreadableKeys().isEmpty() || check.references().getMisfitKeysCount() > 0) {
-            exchange.authorizer().checkNotDenied("s3:ListBucket", Authorizer.Scope.bucket(volume, ""));
+            exchange.authorizer().checkNotDenied("s3:ListBucket", bucket);
         }
         if (!check.unreadableElsewhere().isEmpty() || check.references().getFaultsCount() > 0) {
-            exchange.authorizer().checkNotDenied("s3:ListBucketVersions", Authorizer.Scope.bucket(volume, ""));
+            exchange.authorizer().checkNotDenied("s3:ListBucketVersions", bucket);
         }
-        return check;
+        return part;
     }
 
     /** Verifies a part of a volume's contents, for a caller who may manage all of it. */

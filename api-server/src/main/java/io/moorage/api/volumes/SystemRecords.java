@@ -125,10 +125,19 @@ public final class SystemRecords<T> {
      * @return whether the record was written
      */
     public boolean put(String name, T value, long version) {
+        return write(name, value, condition(version), CallOptions.DEFAULT);
+    }
+
+    /** Writes a record whatever its version is. */
+    public void overwrite(String name, T value, Duration deadline) {
+        write(name, value, Precondition.getDefaultInstance(), CallOptions.DEFAULT.withDeadline(deadline));
+    }
+
+    private boolean write(String name, T value, Precondition condition, CallOptions call) {
         byte[] json = json(value);
-        PutOptions options = new PutOptions(prefix + name, CONTENT_TYPE, List.of(), condition(version), List::of);
+        PutOptions options = new PutOptions(prefix + name, CONTENT_TYPE, List.of(), condition, List::of);
         try {
-            volumes.system().put(options, new ByteArrayInputStream(json), json.length, CallOptions.DEFAULT);
+            volumes.system().put(options, new ByteArrayInputStream(json), json.length, call);
             return true;
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_PRECONDITION_FAILED) {
@@ -165,8 +174,13 @@ public final class SystemRecords<T> {
 
     /** @return whether there was such a record */
     public boolean delete(String name) {
+        return delete(name, CallOptions.DEFAULT.deadline());
+    }
+
+    /** Like {@link #delete(String)}, with another deadline. */
+    public boolean delete(String name, Duration deadline) {
         return volumes.system()
-                .delete(prefix + name, Precondition.getDefaultInstance(), CallOptions.DEFAULT)
+                .delete(prefix + name, Precondition.getDefaultInstance(), CallOptions.DEFAULT.withDeadline(deadline))
                 .getReplaced();
     }
 

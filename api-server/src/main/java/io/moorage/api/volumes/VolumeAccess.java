@@ -62,8 +62,8 @@ public record VolumeAccess(
     }
 
     /** @throws MoorageException VOLUME_NOT_FOUND */
-    public VolumeCheck check(String volume, boolean repair) {
-        return plane.check(store(volume).volume(), repair);
+    public VolumeCheck.Part check(String volume, VolumeCheck.Request request) {
+        return plane.check(store(volume).volume(), request);
     }
 
     /** @throws MoorageException VOLUME_NOT_FOUND */

@@ -53,6 +53,8 @@ record ClusterReport(
         String rebalancing,
         String healing,
         String spaceWarning,
+        String freeing,
+        List<String> checks,
         Map<String, String> publicVolumes,
         List<String> ruleWarnings,
         List<ProcessReport> nodes,
@@ -123,6 +125,7 @@ record ClusterReport(
                 json.put("storedBytes", storedBytes());
                 json.put("storedBytesKnown", knowsStoredBytes());
                 json.put("freeBytes", node.freeBytes());
+                json.put("reclaimableBytes", node.reclaimableBytes());
                 json.put("capacityBytes", node.capacityBytes());
                 json.put("cordoned", node.cordoned());
                 json.put("version", node.version());
@@ -175,6 +178,8 @@ record ClusterReport(
                 health.rebalancing(),
                 health.healing(),
                 health.spaceWarning(),
+                health.freeing(),
+                health.checks(),
                 health.publicVolumes(),
                 health.ruleWarnings(),
                 nodes,
@@ -197,6 +202,8 @@ record ClusterReport(
                 health.rebalancing(),
                 health.healing(),
                 health.spaceWarning(),
+                health.freeing(),
+                health.checks(),
                 health.publicVolumes(),
                 health.ruleWarnings(),
                 nodes,
@@ -303,6 +310,8 @@ record ClusterReport(
         json.put("rebalancing", rebalancing);
         json.put("healing", healing);
         json.put("spaceWarning", spaceWarning);
+        json.put("freeing", freeing);
+        json.put("checks", checks);
         json.put("publicVolumes", publicVolumes);
         json.put("ruleWarnings", ruleWarnings);
         json.put("nodes", nodes.stream().map(ProcessReport::json).toList());

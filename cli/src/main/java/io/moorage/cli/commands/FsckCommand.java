@@ -1,5 +1,6 @@
 package io.moorage.cli.commands;
 
+import io.moorage.admin.jobs.TimeLeft;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
@@ -11,8 +12,6 @@ import io.moorage.sdk.model.ProblemDocument;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -27,7 +26,10 @@ import picocli.CommandLine.Parameters;
             "First the storage nodes read all copies and shards of its contents, as fast as one disk allows, and the API"
                     + " server downloads what is in cold stores. It then names the first"
                     + " 100 files that cannot be read, also in snapshots, history, noncurrent versions and uploads;"
-                    + " `moorage volume unreadable` lists all. Ends with status 4 if something is wrong, or could not be checked."
+                    + " `moorage volume unreadable` lists all. Ends with status 4 if something is wrong, or could not be checked.",
+            "",
+            "It has no deadline, shows the progress and the expected end of each stage, and continues after a broken connection"
+                    + " or a restart of a server. After Ctrl-C it begins again."
         })
 public final class FsckCommand extends CliCommand {
     @Parameters(paramLabel = "VOLUME", description = "name of the volume")
@@ -46,7 +48,7 @@ public final class FsckCommand extends CliCommand {
     @Override
     protected ExitCode run() throws IOException {
         List<String> unread = quick ? List.of() : readContents();
-        CheckReport result = withFaults(session.client().volumes().check(volume, repair), unread);
+        CheckReport result = withFaults(check(), unread);
         long lost = result.lostExtents();
         long leftOver = result.leftOverExtents();
         if (session.json()) {
@@ -92,6 +94,16 @@ public final class FsckCommand extends CliCommand {
         return ExitCode.DONE;
     }
 
+    private CheckReport check() throws IOException {
+        try (ProgressLine line = new ProgressLine(session)) {
+            return session.client().volumes().check(volume, repair, progress -> show(line, progress, ""));
+        }
+    }
+
+    private static void show(ProgressLine line, CheckReport.Progress progress, String remark) {
+        line.show(TimeLeft.describe(progress.stage() + remark, progress.percent(), progress.secondsLeft()));
+    }
+
     private static CheckReport withFaults(CheckReport report, List<String> more) {
         return new CheckReport(
                 report.entries(),
@@ -110,39 +122,26 @@ public final class FsckCommand extends CliCommand {
 
     /** Returns why some contents were not read. */
     private List<String> readContents() throws IOException {
-        long bytes = 0;
-        long badCopies = 0;
-        long unverified = 0;
-        Set<String> skipped = new TreeSet<>();
+        CheckReport.Contents all;
         try (ProgressLine line = new ProgressLine(session)) {
-            CheckReport.Contents part;
-            String after = "";
-            do {
-                part = session.client().volumes().checkContents(volume, after);
-                bytes += part.bytes();
-                badCopies += part.badCopies();
-                unverified += part.unverifiedExtents();
-                skipped.addAll(part.skipped());
-                after = part.next();
-                if (part.truncated()) {
-                    line.show("reading the contents, which --quick leaves out: " + ByteSize.format(bytes));
-                }
-            } while (part.truncated());
+            all = session.client()
+                    .volumes()
+                    .checkAllContents(volume, progress -> show(line, progress, ", which --quick leaves out"));
         } catch (ApiException e) {
             if (!e.code().equals(ProblemDocument.NO_ROUTE)) {
                 throw e;
             }
             return List.of("the contents were not read, because the API server runs an earlier release; use --quick");
         }
-        session.info("read " + ByteSize.format(bytes) + " of contents");
-        if (badCopies > 0) {
-            session.warn(Units.count(badCopies, "copy or shard is", "copies or shards are")
+        session.info("read " + ByteSize.format(all.bytes()) + " of contents");
+        if (all.badCopies() > 0) {
+            session.warn(Units.count(all.badCopies(), "copy or shard is", "copies or shards are")
                     + " damaged or missing; the nodes repair what they can");
         }
         List<String> faults = new ArrayList<>();
-        skipped.forEach(why -> faults.add("not all copies were read: " + why));
-        if (unverified > 0) {
-            faults.add(Units.count(unverified, "extent is", "extents are")
+        all.skipped().forEach(why -> faults.add("not all copies were read: " + why));
+        if (all.unverifiedExtents() > 0) {
+            faults.add(Units.count(all.unverifiedExtents(), "extent is", "extents are")
                     + " not known to be readable, because too few nodes have read them; try again, or use --quick");
         }
         return faults;

@@ -25,7 +25,7 @@ final class ProgressLine implements AutoCloseable {
     private static final String SIZE = "\\d[\\d.]* (?:[KMGTPE]i)?B";
     private static final String RATE = "(?:, " + SIZE + "/s)?(?:, \\d+ (?:s|min|h) left)?";
     private static final Pattern FIGURES =
-            Pattern.compile("(?:[:;,] | \\()((" + SIZE + ")(?: of " + SIZE + ")?" + RATE + ")\\)?$");
+            Pattern.compile("(?:[:;,] | \\()((" + SIZE + "|\\d+%)(?: of " + SIZE + ")?" + RATE + ")\\)?$");
 
     private final Session session;
     private final LongSupplier nanoTime;

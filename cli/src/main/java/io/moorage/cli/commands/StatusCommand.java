@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -24,8 +25,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "status",
         description = {
-            "Shows the state of a cluster: its nodes, their disks, its volumes, and jobs that have"
-                    + " failed for a minute.",
+            "Shows the state of a cluster: its nodes, their disks, its volumes, deleted data that waits to be freed,"
+                    + " the progress of healing, fsck, backups and restores, and jobs that have failed for a minute.",
             "",
             "LEADS: Raft groups that the node leads, of those that it replicates. LAG: committed log entries that it"
                     + " has not"
@@ -37,6 +38,7 @@ public final class StatusCommand extends CliCommand {
     private static final long POLL_INTERVAL_MS = 500;
     private static final Duration JOBS_TIMEOUT = Duration.ofSeconds(2);
     private static final int MAX_NAMED_JOBS = 5;
+    private static final Set<String> COPY_KINDS = Set.of("backup", "restore");
 
     /** Shorter failures are usual while a node restarts. */
     private static final Duration JOB_PATIENCE = Duration.ofMinutes(1);
@@ -58,13 +60,14 @@ public final class StatusCommand extends CliCommand {
             Thread.sleep(POLL_INTERVAL_MS);
             report = report();
         }
-        List<String> jobProblems = jobProblems(report);
+        Jobs jobs = jobs(report);
         if (session.json()) {
             Map<String, Object> json = report.json();
-            json.put("jobProblems", jobProblems);
+            json.put("jobProblems", jobs.problems());
+            json.put("runningJobs", jobs.running());
             session.printJson(json);
         } else {
-            print(report, jobProblems);
+            print(report, jobs);
         }
         if (!wait.isZero() && !report.isComplete()) {
             throw Failure.of(
@@ -81,12 +84,21 @@ public final class StatusCommand extends CliCommand {
                 : ClusterReport.of(session.cluster(), session.moorage());
     }
 
-    /** Names the jobs that keep failing, or says that the mover does not answer. */
-    private List<String> jobProblems(ClusterReport report) throws IOException {
+    /**
+     * What the status says about the mover's jobs.
+     *
+     * @param running the progress of backups and restores
+     * @param problems names the jobs that keep failing, or says that the mover does not answer
+     */
+    record Jobs(List<String> running, List<String> problems) {
+        static final Jobs NONE = new Jobs(List.of(), List.of());
+    }
+
+    private Jobs jobs(ClusterReport report) throws IOException {
         // The mover of a local cluster runs in its supervisor, whose end the report names.
         if (!report.isAvailable()
                 || (report.supervisor() != null && report.supervisor().pid() == null)) {
-            return List.of();
+            return Jobs.NONE;
         }
         JobInfo.Listing answer;
         try {
@@ -95,12 +107,14 @@ public final class StatusCommand extends CliCommand {
             Failure e = Failure.from(caught);
             if (e.exitCode() != ExitCode.UNAVAILABLE) {
                 // An older server, or a user without the right.
-                return List.of();
+                return Jobs.NONE;
             }
-            return List.of(
-                    e.requestId().isEmpty()
-                            ? "no list came in time; `" + session.moorage() + " jobs` waits longer"
-                            : e.getMessage());
+            return new Jobs(
+                    List.of(),
+                    List.of(
+                            e.requestId().isEmpty()
+                                    ? "no list came in time; `" + session.moorage() + " jobs` waits longer"
+                                    : e.getMessage()));
         }
         Instant limit = Instant.now().minus(JOB_PATIENCE);
         List<String> failing = ListedJob.allOf(answer).stream()
@@ -108,16 +122,30 @@ public final class StatusCommand extends CliCommand {
                         && job.failingSince().filter(limit::isAfter).isPresent())
                 .map(job -> job.title() + " " + job.obstacle().orElse(""))
                 .toList();
-        return failing.size() <= MAX_NAMED_JOBS
-                ? failing
+        return new Jobs(first(running(answer), "run"), first(failing, "keep failing"));
+    }
+
+    /** Describes the backups and restores that run, as in "backup of photos: 1.0 GiB of 4.0 GiB, 50.0 MiB/s, 2 min left". */
+    static List<String> running(JobInfo.Listing jobs) {
+        return ListedJob.allOf(jobs).stream()
+                .filter(job -> job.json().state().equals("running")
+                        && COPY_KINDS.contains(job.json().kind()))
+                .map(job -> job.title() + (job.progress().isEmpty() ? "" : ": " + job.progress()))
+                .toList();
+    }
+
+    /** @param verb what the jobs do that are left out */
+    private List<String> first(List<String> jobs, String verb) {
+        return jobs.size() <= MAX_NAMED_JOBS
+                ? jobs
                 : Stream.concat(
-                                failing.stream().limit(MAX_NAMED_JOBS),
-                                Stream.of((failing.size() - MAX_NAMED_JOBS) + " more keep failing; see `"
+                                jobs.stream().limit(MAX_NAMED_JOBS),
+                                Stream.of((jobs.size() - MAX_NAMED_JOBS) + " more " + verb + "; see `"
                                         + session.moorage() + " jobs`"))
                         .toList();
     }
 
-    private void print(ClusterReport report, List<String> jobProblems) {
+    private void print(ClusterReport report, Jobs jobs) {
         session.print((report.directory() == null ? "Cluster" : "Cluster in " + report.directory()) + ", API "
                 + report.api() + ": " + report.status()
                 + (report.reason().isEmpty() ? "" : " (" + report.reason() + ")"));
@@ -128,15 +156,20 @@ public final class StatusCommand extends CliCommand {
         if (!report.spaceWarning().isEmpty()) {
             session.print("Space is low: " + report.spaceWarning());
         }
+        if (!report.freeing().isEmpty()) {
+            session.print("Freeing: " + report.freeing());
+        }
         if (!report.healing().isEmpty()) {
             session.print("Healing: " + report.healing());
         }
         if (!report.rebalancing().isEmpty()) {
             session.print("Rebalancing: " + report.rebalancing());
         }
+        Stream.concat(report.checks().stream(), jobs.running().stream())
+                .forEach(work -> session.print("Running: " + work));
         report.publicVolumes().forEach((volume, why) -> session.print("Public: " + volume + ", " + why));
         report.ruleWarnings().forEach(warning -> session.print("Check " + warning));
-        jobProblems.forEach(problem -> session.print("Jobs: " + problem));
+        jobs.problems().forEach(problem -> session.print("Jobs: " + problem));
         for (ClusterReport.ProcessReport process : report.nodes()) {
             long aheadMs = process.hasReport() ? process.node().clockAheadMs() : 0;
             if (aheadMs != 0) {

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.admin.jobs.JobText;
+import io.moorage.admin.jobs.TimeLeft;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Session;
 import io.moorage.cli.TestSession;
@@ -78,6 +79,34 @@ class ProgressLineTest {
         assertThat(output.toString(UTF_8).lines())
                 .hasSize(4)
                 .allMatch(line -> line.matches("copying to s3://b: .*/s, .* left"));
+    }
+
+    @Test
+    void checkShowsOnlyTheFiguresThatAreKnown() {
+        assertThat(TimeLeft.seconds(0, Duration.ofHours(1), 1)).isEmpty();
+        assertThat(TimeLeft.seconds(0.25, Duration.ofMillis(500), 0.75)).isEmpty();
+        try (ProgressLine line = new ProgressLine(TestSession.writingTo(output, true))) {
+            line.show(TimeLeft.describe("reading", 0, null));
+            line.show(TimeLeft.describe(
+                    "reading",
+                    25,
+                    TimeLeft.seconds(0.25, Duration.ofHours(1), 0.75).orElseThrow()));
+            line.show(TimeLeft.describe("searching", null, null));
+        }
+        assertThat(output.toString(UTF_8).replace("\r\033[K", "<"))
+                .isEqualTo("reading\n<  0%<  25%, 3 h left<searching\n");
+    }
+
+    @Test
+    void statusNamesRunningBackups() {
+        ObjectNode backup = job(GIB, 1 << 20)
+                .put("kind", "backup")
+                .put("volume", "photos")
+                .put("leftBytes", GIB)
+                .put("secondsLeft", 1024);
+        assertThat(StatusCommand.running(list(backup)))
+                .containsExactly("backup of photos: 1.0 GiB of 2.0 GiB, 1.0 MiB/s, 18 min left");
+        assertThat(StatusCommand.running(list(backup.put("state", "done")))).isEmpty();
     }
 
     @Test

@@ -208,6 +208,11 @@ public final class ClusterSnapshot {
         return "files may be unreadable: " + why + "; `moorage fsck " + volume + "` names those of this volume";
     }
 
+    /** Like {@link #describeLoss}, for objects whose key is lost. */
+    public static String describeLostKey(String volume) {
+        return describeLoss(volume, "objects need a key for SSE-S3 that the cluster lacks");
+    }
+
     /** Returns this snapshot as it concerns one volume: a replica that has lost only files of other volumes is complete in it. */
     public ClusterSnapshot forVolume(GroupId home, Volume volume) {
         if (!namesHitVolumes) {

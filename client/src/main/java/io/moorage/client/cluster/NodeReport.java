@@ -37,10 +37,13 @@ public record NodeReport(String address, Optional<NodeInfo> info, List<ReplicaIn
 
     /** Free bytes of the disk once the space of deleted and moved extents is given back; 0 if unknown. */
     public long expectedFreeBytes() {
-        long reclaimable =
-                replicas.stream().mapToLong(ReplicaInfo::getReclaimableBytes).sum();
-        return info.map(node -> Math.min(node.getCapacityBytes(), node.getFreeBytes() + reclaimable))
+        return info.map(node -> Math.min(node.getCapacityBytes(), node.getFreeBytes() + reclaimableBytes()))
                 .orElse(0L);
+    }
+
+    /** Bytes of deleted and moved extents that are still on the disk. */
+    public long reclaimableBytes() {
+        return replicas.stream().mapToLong(ReplicaInfo::getReclaimableBytes).sum();
     }
 
     private int percentOfDisk(long bytes) {

@@ -202,14 +202,25 @@ public final class ExtentCalls {
         return lost;
     }
 
-    /** Compares references and counts of a volume in the state of a member. */
+    /** Compares references and counts of a volume in the state of a member, and waits for the result. */
     public CheckReferencesResponse checkReferences(Member member, GroupId group, long volume, long minVersion) {
+        return pollCheck(member, group, volume, minVersion, 0, false);
+    }
+
+    /**
+     * Starts or continues a check of references; see {@link CheckReferencesRequest#getCheckId}.
+     *
+     * @param isRunning whether the member has reported progress. Members of earlier releases answer only at the end
+     */
+    public CheckReferencesResponse pollCheck(
+            Member member, GroupId group, long volume, long minVersion, long checkId, boolean isRunning) {
         CheckReferencesRequest request = CheckReferencesRequest.newBuilder()
+                .setCheckId(checkId)
                 .setMinVersion(minVersion)
                 .setGroupId(group.toBytes())
                 .setVolumeId(volume)
                 .build();
-        return call(member, CHECK_TIMEOUT_SECONDS, stub -> stub.checkReferences(request));
+        return call(member, isRunning ? TIMEOUT_SECONDS : CHECK_TIMEOUT_SECONDS, stub -> stub.checkReferences(request));
     }
 
     /** Returns those of the extents of which a member has no good copy. */

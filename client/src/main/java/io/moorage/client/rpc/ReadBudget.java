@@ -40,6 +40,11 @@ public final class ReadBudget {
                 Duration.ofSeconds(1));
     }
 
+    /** Returns how many downloads wait for a piece. */
+    public int waiting() {
+        return pieces.waiting();
+    }
+
     /** Takes a piece for reading ahead if enough are free. */
     public boolean takeSpare(String user) {
         return pieces.tryAcquireSpare(user, 1);

@@ -399,6 +399,11 @@ public final class ContentWriter {
         return (int) Math.max(StoreLimits.EXTENT_BYTES, Math.min(StoreLimits.MAX_EXTENT_BYTES, quarter));
     }
 
+    /** Returns how many uploads wait for memory. */
+    public int waitingUploads() {
+        return uploads.waiting();
+    }
+
     private void acquire(int permits, CallOptions options) {
         try {
             if (uploads.tryAcquire(options.user(), permits, options.deadline())) {

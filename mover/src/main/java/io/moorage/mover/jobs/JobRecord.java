@@ -2,6 +2,7 @@ package io.moorage.mover.jobs;
 
 import com.google.common.base.Ascii;
 import com.google.common.collect.Comparators;
+import io.moorage.admin.jobs.TimeLeft;
 import io.moorage.mover.jobs.Job.Next;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.JobErrorKind;
@@ -154,9 +155,12 @@ final class JobRecord {
         double seconds = (nowNanos - first.nanos) / 1e9;
         if (seconds >= 1) {
             status.setBytesPerSecond((long) ((now.movedBytes - first.movedBytes) / seconds));
-            if (status.hasLeftBytes() && now.doneBytes > first.doneBytes) {
-                status.setSecondsLeft(
-                        (long) Math.ceil(status.getLeftBytes() * seconds / (now.doneBytes - first.doneBytes)));
+            if (status.hasLeftBytes()) {
+                TimeLeft.seconds(
+                                (double) (now.doneBytes - first.doneBytes),
+                                Duration.ofNanos(nowNanos - first.nanos),
+                                (double) status.getLeftBytes())
+                        .ifPresent(status::setSecondsLeft);
             }
         }
     }

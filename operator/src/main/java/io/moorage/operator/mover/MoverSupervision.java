@@ -178,9 +178,8 @@ public final class MoverSupervision {
                                 Instant.ofEpochSecond(job.getStartedMs() / 1000).toString(),
                                 job.getDoneBytes(),
                                 job.getLeftBytes(),
-                                job.hasSecondsLeft()
-                                        ? job.getSecondsLeft()
-                                        : job.getLeftBytes() / Math.max(1, answer.jobs.getBytesPerSecond()))))
+                                // Never absent, because API servers of earlier releases need the field.
+                                job.getSecondsLeft())))
                 .findFirst();
     }
 

@@ -133,9 +133,7 @@ final class VolumeStatusAssembler {
     private static Optional<Explanation> lostKey(Volume volume, StorageCluster cluster) {
         String name = volume.getMetadata().getName();
         return volumesWithLostKeys(cluster).contains(name)
-                ? Optional.of(new Explanation(
-                        Moorage.S3_KEY_LOST,
-                        ClusterSnapshot.describeLoss(name, "objects need a key for SSE-S3 that the cluster lacks")))
+                ? Optional.of(new Explanation(Moorage.S3_KEY_LOST, ClusterSnapshot.describeLostKey(name)))
                 : Optional.empty();
     }
 

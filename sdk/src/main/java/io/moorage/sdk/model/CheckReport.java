@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param unreadableKeys the first 100 files with bytes that no replica can provide
  * @param misfits number of keys that do not fit into the tree of a mountable volume
  * @param faults wrong reference counts and usage counters, unreadable earlier versions, and what could not be checked; at most 100 of each
+ * @param next null for a whole check. For a part of one, where the next part starts; "" after the last
+ * @param progress null unless another part follows
  */
 @NullMarked
 public record CheckReport(
@@ -26,7 +28,52 @@ public record CheckReport(
         List<String> unreadableKeys,
         long misfits,
         List<String> misfitKeys,
-        List<String> faults) {
+        List<String> faults,
+        @Omitted @Nullable String next,
+        @Omitted @Nullable Progress progress) {
+    /** For a whole check. */
+    public CheckReport(
+            long entries,
+            long noncurrentVersions,
+            long snapshotRecords,
+            long extents,
+            long extentsInOtherGroups,
+            long lostExtents,
+            long leftOverExtents,
+            long coldExtents,
+            List<String> unreadableKeys,
+            long misfits,
+            List<String> misfitKeys,
+            List<String> faults) {
+        this(
+                entries,
+                noncurrentVersions,
+                snapshotRecords,
+                extents,
+                extentsInOtherGroups,
+                lostExtents,
+                leftOverExtents,
+                coldExtents,
+                unreadableKeys,
+                misfits,
+                misfitKeys,
+                faults,
+                null,
+                null);
+    }
+
+    /**
+     * How far a check is. Its stages have very different rates, so both figures are of the present stage.
+     *
+     * @param stage such as "reading the contents"
+     * @param percent null if that is not known
+     * @param secondsLeft null if that is not known
+     */
+    public record Progress(
+            String stage,
+            @Nullable Integer percent,
+            @Nullable Long secondsLeft) {}
+
     /**
      * The files in a part of a volume that have lost bytes on all replicas.
      *
@@ -57,9 +104,26 @@ public record CheckReport(
      * @param badCopies copies and shards that are damaged or missing. The nodes repair them if they can
      * @param unverifiedExtents extents that may be unreadable, because nodes have not read their part
      * @param skipped nodes that have not read their part, and why
+     * @param progress null after the last part, and from servers of earlier releases
      */
     public record Contents(
-            long bytes, long badCopies, long unverifiedExtents, List<String> skipped, boolean truncated, String next) {}
+            long bytes,
+            long badCopies,
+            long unverifiedExtents,
+            List<String> skipped,
+            boolean truncated,
+            String next,
+            @Omitted @Nullable Progress progress) {
+        public Contents(
+                long bytes,
+                long badCopies,
+                long unverifiedExtents,
+                List<String> skipped,
+                boolean truncated,
+                String next) {
+            this(bytes, badCopies, unverifiedExtents, skipped, truncated, next, null);
+        }
+    }
 
     /** A file that has lost bytes. */
     public record DamagedFile(String key, long size, @AsText long version, long lostBytes) {}

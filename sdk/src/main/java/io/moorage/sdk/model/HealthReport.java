@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param status Ready, Degraded or Unavailable
  * @param publicVolumes what opens each of them to everybody
  * @param ruleWarnings grants and rules that match nothing; only for administrators
+ * @param freeing how much deleted data is still on the disks; "" if there is next to none
+ * @param checks the progress of each running {@code fsck}
  */
 @NullMarked
 public record HealthReport(
@@ -22,7 +24,34 @@ public record HealthReport(
         Map<String, String> publicVolumes,
         List<String> ruleWarnings,
         List<VolumeInfo> volumes,
-        List<NodeStatus> nodes) {
+        List<NodeStatus> nodes,
+        String freeing,
+        List<String> checks) {
+    /** For a cluster that neither frees nor checks anything. */
+    public HealthReport(
+            String status,
+            String reason,
+            String rebalancing,
+            String healing,
+            String spaceWarning,
+            Map<String, String> publicVolumes,
+            List<String> ruleWarnings,
+            List<VolumeInfo> volumes,
+            List<NodeStatus> nodes) {
+        this(
+                status,
+                reason,
+                rebalancing,
+                healing,
+                spaceWarning,
+                publicVolumes,
+                ruleWarnings,
+                volumes,
+                nodes,
+                "",
+                List.of());
+    }
+
     /** The answer to a probe. It has a reason if the server is not ready. */
     public record Probe(String status, @Omitted @Nullable String reason) {}
 }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param error why the node does not answer
  * @param verifiedAt all data of the node has been written or verified since then; null if the node does not say
  * @param clockAheadMs how far its clock is ahead of the API server's, or behind it; 0 unless that is more than a minute
+ * @param reclaimableBytes of deleted and moved data that the node is about to free; not included in {@code freeBytes}
  */
 @NullMarked
 public record NodeStatus(
@@ -33,7 +34,50 @@ public record NodeStatus(
         String error,
         List<Replica> replicas,
         @Nullable Instant verifiedAt,
-        long clockAheadMs) {
+        long clockAheadMs,
+        long reclaimableBytes) {
+    /** For a node that has nothing to free. */
+    public NodeStatus(
+            String name,
+            String id,
+            String incarnation,
+            String address,
+            String raftAddress,
+            String version,
+            String state,
+            boolean cordoned,
+            String maintenance,
+            String zone,
+            long capacityBytes,
+            long freeBytes,
+            String diskId,
+            @Nullable Instant startedAt,
+            String error,
+            List<Replica> replicas,
+            @Nullable Instant verifiedAt,
+            long clockAheadMs) {
+        this(
+                name,
+                id,
+                incarnation,
+                address,
+                raftAddress,
+                version,
+                state,
+                cordoned,
+                maintenance,
+                zone,
+                capacityBytes,
+                freeBytes,
+                diskId,
+                startedAt,
+                error,
+                replicas,
+                verifiedAt,
+                clockAheadMs,
+                0);
+    }
+
     /** For a node that says nothing about scrubs and its clock. */
     public NodeStatus(
             String name,

@@ -31,6 +31,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.StampedLock;
 import java.util.function.Supplier;
@@ -76,6 +77,10 @@ public final class Replica {
     private final ApplyWaiters waiters = new ApplyWaiters(MAX_APPLY_PAUSE);
 
     private final StampedLock stateLock = new StampedLock();
+
+    /** Threads that wait for the write mode of {@link #stateLock}. */
+    private final AtomicInteger waitingWriters = new AtomicInteger();
+
     /** Stamp of the write lock while the state is being replaced; otherwise 0. */
     private final AtomicLong replacementStamp = new AtomicLong();
 
@@ -226,6 +231,20 @@ public final class Replica {
         }
     }
 
+    /** Whether the state waits to be closed or replaced. A long {@link Reading} must end then, because new readers wait too. */
+    public boolean isWaitingForReaders() {
+        return waitingWriters.get() > 0;
+    }
+
+    private long lockState() {
+        waitingWriters.incrementAndGet();
+        try {
+            return stateLock.writeLock();
+        } finally {
+            waitingWriters.decrementAndGet();
+        }
+    }
+
     private static CallException closed() {
         return CallException.refused(ErrorCode.ERROR_CODE_UNAVAILABLE, "this replica is closed; use another one");
     }
@@ -306,7 +325,7 @@ public final class Replica {
 
     /** Closes the state before it is replaced. New readers block until {@link #reopenState}. */
     public void closeState() {
-        replacementStamp.set(stateLock.writeLock());
+        replacementStamp.set(lockState());
         lifecycle.become(State.REPLACING_STATE);
         store.close();
     }
@@ -572,7 +591,7 @@ public final class Replica {
             extents.close();
             return;
         }
-        long stamp = stateLock.writeLock();
+        long stamp = lockState();
         try {
             if (extents != null) {
                 saveInventory();

@@ -1,6 +1,7 @@
 package io.moorage.node.service;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
@@ -15,6 +16,7 @@ import io.moorage.node.replica.Replica;
 import io.moorage.node.replica.StateDamage;
 import io.moorage.node.service.GrpcCalls.PacedStream;
 import io.moorage.node.store.LostContent;
+import io.moorage.node.store.StoreView;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.ExtentForms;
@@ -55,8 +57,11 @@ import io.moorage.protocol.v1.WriteExtentResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 
 /** Writes, reads and frees extents of this node's replicas, and lists entries whose extents are missing here. */
 public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImplBase {
@@ -65,11 +70,14 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
     /** Releases listed for each data group. */
     private static final int MAX_RELEASES = 100;
 
+    private static final Duration CHECK_WAIT = Duration.ofSeconds(1);
+
     private final RaftHost raft;
     private final DiskSpace space;
     private final InstantSource clock;
     private final Executor executor;
     private final DownloadPool downloads;
+    private final PacedChecks checks;
 
     /** @param executor runs reads, which block on the disk and on slow receivers */
     public ExtentServiceImpl(
@@ -79,6 +87,7 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
         this.space = space;
         this.clock = clock;
         this.executor = executor;
+        this.checks = new PacedChecks(executor, System::nanoTime, TimeUnit.NANOSECONDS::sleep);
     }
 
     /** Returns the definition to serve. Its Read and Write are the {@link BulkMethods}. */
@@ -247,27 +256,39 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
 
     @Override
     public void checkReferences(CheckReferencesRequest request, StreamObserver<CheckReferencesResponse> observer) {
+        Context call = Context.current();
         GrpcCalls.answer(executor, observer, () -> {
             Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
-            try (Replica.Reading reading = replica.read(request.getMinVersion(), GrpcCalls.deadline(0))) {
-                CheckReferencesResponse result = reading.view().checkReferences(request.getVolumeId());
-                if (result.getDamagedCount() > 0) {
-                    replica.stateDamage()
-                            .raise(
-                                    reading.view().hasReadErrors()
-                                            ? StateDamage.Level.CONTENTS
-                                            : StateDamage.Level.LOST);
-                } else if (replica.stateDamage().isKnown()) {
-                    replica.stateDamage().recheck(reading.view());
-                }
-                return result;
-            } catch (StoreIoException e) {
-                replica.stateDamage().note(e);
-                return CheckReferencesResponse.newBuilder()
-                        .addFaults("its state is damaged, so the check has ended early: " + e.getMessage())
-                        .build();
-            }
+            long id = request.getCheckId() == 0 ? ThreadLocalRandom.current().nextLong() : request.getCheckId();
+            CheckReferencesResponse answer;
+            do {
+                answer = checks.poll(
+                        request.toBuilder().setCheckId(id).clearMinVersion().build(),
+                        CHECK_WAIT,
+                        check -> checkReferences(replica, request, check));
+            } while (answer.hasUnfinished() && request.getCheckId() == 0 && !call.isCancelled());
+            return answer;
         });
+    }
+
+    private static CheckReferencesResponse checkReferences(
+            Replica replica, CheckReferencesRequest request, PacedChecks.Check check) {
+        try (Replica.Reading reading = replica.read(request.getMinVersion(), GrpcCalls.deadline(0))) {
+            check.expect(reading.view().recordsToCheck(request.getVolumeId()));
+            StoreView view = reading.view().observedBy(() -> check.advance(replica::isWaitingForReaders));
+            CheckReferencesResponse result = view.checkReferences(request.getVolumeId());
+            if (result.getDamagedCount() > 0) {
+                replica.stateDamage().raise(view.hasReadErrors() ? StateDamage.Level.CONTENTS : StateDamage.Level.LOST);
+            } else if (replica.stateDamage().isKnown()) {
+                replica.stateDamage().recheck(view);
+            }
+            return result;
+        } catch (StoreIoException e) {
+            replica.stateDamage().note(e);
+            return CheckReferencesResponse.newBuilder()
+                    .addFaults("its state is damaged, so the check has ended early: " + e.getMessage())
+                    .build();
+        }
     }
 
     @Override

@@ -69,6 +69,20 @@ final class ReferenceCheck {
         this.volume = volume;
     }
 
+    /** Estimates the records over which {@link #run} moves a cursor if it finds no fault. */
+    static long estimateRecords(Volume volume) {
+        VolumeUsage usage = volume.getUsage();
+        long entries = usage.getEntries() + usage.getHiddenEntries();
+        long counts = usage.getExtents() + volume.getSharedInline();
+        return entries * (volume.hasTree() ? 3 : 1)
+                + usage.getKeptVersions()
+                + usage.getHistoryEntries()
+                + counts * (volume.getSharedInline() > 0 ? 2 : 1)
+                + (volume.getSpec().getForm().getDeduplicate() ? counts : 0)
+                + volume.getBorrowedExtents()
+                + volume.getLentExtents();
+    }
+
     CheckReferencesResponse run() {
         VolumeUsage usage = volume.getUsage();
         int passes =
@@ -79,11 +93,9 @@ final class ReferenceCheck {
                 compareCounts(pass, passes);
             }
         }
-        forEachReference(this::checkBytes);
         if (!damaged.isEmpty()) {
             nameDamaged();
         }
-        forEachEntry((family, entry) -> countEntry(family, entry));
         compare("entries", usage.getEntries() + usage.getHiddenEntries(), result.getEntries());
         compare("hidden entries", usage.getHiddenEntries(), hiddenEntries);
         compare("bytes in entries", usage.getLogicalBytes(), logicalBytes);
@@ -119,7 +131,7 @@ final class ReferenceCheck {
         }
     }
 
-    /** Returns for each part a sum that is zero if its counts are right. Also adds up the usage of extents. */
+    /** Returns for each part a sum that is zero if its counts are right. Also adds up the usage, and reads the inline bytes. */
     private long[] sumCounts(int parts) {
         long[] sums = new long[parts];
         ObjIntConsumer<ExtentId> add = (id, count) -> sums[partOf(id, parts)] += count * hash(id);
@@ -145,7 +157,8 @@ final class ReferenceCheck {
             add.accept(id, -1);
             lentExtents++;
         });
-        forEachReference(extent -> {
+        forEachReference(this::countEntry, extent -> {
+            checkBytes(extent);
             if (extent.getHole()) {
                 return;
             }
@@ -192,7 +205,7 @@ final class ReferenceCheck {
             }
         });
         forEachLent(id -> counts.computeIfPresent(id, (each, count) -> count - 1));
-        forEachReference(extent -> {
+        forEachReference((family, entry) -> {}, extent -> {
             ExtentId id = new ExtentId(extent.getIdHigh(), extent.getIdLow());
             if (!extent.getHole() && partOf(id, passes) == pass) {
                 Integer left = counts.computeIfPresent(id, (each, count) -> count - 1);
@@ -313,8 +326,11 @@ final class ReferenceCheck {
     }
 
     /** Visits the extents of all entries and {@link ExtentPages}. It finds a shared page by its record, so that it visits each page once. */
-    private void forEachReference(Consumer<Extent> visitor) {
-        forEachEntry((family, entry) -> visit(entry.getExtentsList(), visitor));
+    private void forEachReference(BiConsumer<Family, Entry> entries, Consumer<Extent> visitor) {
+        forEachRecord((family, record, entry) -> {
+            entries.accept(family, entry);
+            visit(entry.getExtentsList(), visitor);
+        });
         if (volume.getSharedInline() == 0) {
             return;
         }
@@ -349,10 +365,6 @@ final class ReferenceCheck {
     }
 
     /** Visits all records that refer to extents. */
-    private void forEachEntry(BiConsumer<Family, Entry> visitor) {
-        forEachRecord((family, record, entry) -> visitor.accept(family, entry));
-    }
-
     private void forEachRecord(RecordVisitor visitor) {
         hiddenEntries = 0;
         for (Family family : new Family[] {Family.HEAD, Family.VERSIONS, Family.HISTORY}) {

@@ -7,6 +7,7 @@ import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
+import io.moorage.node.kv.ObservedView;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
@@ -564,6 +565,20 @@ public final class StoreView implements AutoCloseable {
                     .setForm(record.form());
         }
         return extent;
+    }
+
+    /** Returns the same state through an {@link ObservedView}. The result needs no closing, and is valid while this view is open. */
+    public StoreView observedBy(Runnable afterRecord) {
+        return new StoreView(new ObservedView(view, afterRecord));
+    }
+
+    /** Estimates from the counters how many records {@link #checkReferences} passes. */
+    public long recordsToCheck(long volume) {
+        return new Lenders(volumes())
+                .withLenders(volume).stream()
+                        .filter(each -> each.getId() == volume || each.hasTombstone())
+                        .mapToLong(ReferenceCheck::estimateRecords)
+                        .sum();
     }
 
     /** Compares the references to a volume's extents with its counters, also in the tombstones that it borrows from. @throws Refusal VOLUME_NOT_FOUND */

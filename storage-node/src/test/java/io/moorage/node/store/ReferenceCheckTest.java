@@ -91,7 +91,7 @@ class ReferenceCheckTest {
         });
         assertThat(new ReferenceCheck(counting, volume, 10).run().getFaultsList())
                 .isEmpty();
-        assertThat(passes.getAndSet(0)).isEqualTo(3);
+        assertThat(passes.getAndSet(0)).isEqualTo(1);
 
         // The errors cancel out in the total of all counts.
         write(
@@ -102,7 +102,7 @@ class ReferenceCheckTest {
                 ExtentRecord.local(0, 5, 0).toBytes());
         assertThat(new ReferenceCheck(counting, volume, 10).run().getFaultsList())
                 .hasSize(2);
-        assertThat(passes.get()).isEqualTo(4);
+        assertThat(passes.get()).isEqualTo(2);
     }
 
     private void write(byte[] key, byte[] value) {

@@ -1,0 +1,42 @@
+package io.moorage.api.http;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.binder.MeterBinder;
+import java.lang.management.ManagementFactory;
+import java.util.function.LongSupplier;
+import javax.management.JMException;
+import javax.management.ObjectName;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * The metric of the requests that wait in an API server. A request beyond {@code limits.concurrent-requests} is refused and does not
+ * wait, so the queues are those before a thread, and those of transfers that were admitted.
+ */
+@NullMarked
+public final class RequestQueue {
+    private RequestQueue() {}
+
+    /** Returns the series of one queue. @param waitsFor the value of the label {@code waits_for} */
+    public static MeterBinder gauge(String waitsFor, LongSupplier length) {
+        return registry -> Gauge.builder("moorage.api.requests.queued", length::getAsLong)
+                .description(
+                        "REST and S3 requests that wait for a thread, for memory to upload or download, or for a byte limit")
+                .tag("waits_for", waitsFor)
+                .register(registry);
+    }
+
+    /** Returns how many virtual threads wait for a core; 0 if requests have platform threads, or the JDK does not say. */
+    public static long queuedVirtualThreads() {
+        if (!Listener.VIRTUAL_THREADS) {
+            return 0;
+        }
+        try {
+            Object count = ManagementFactory.getPlatformMBeanServer()
+                    .getAttribute(
+                            new ObjectName("jdk.management:type=VirtualThreadScheduler"), "QueuedVirtualThreadCount");
+            return count instanceof Long known ? Math.max(0, known) : 0;
+        } catch (JMException e) {
+            return 0;
+        }
+    }
+}
