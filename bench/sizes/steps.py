@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
+from urllib.parse import quote
 
 from comparison import BenchError
 from comparison.rows import MIB
@@ -21,6 +22,8 @@ from .stores import GRACE_SECONDS, LARGE, Cluster, Store, Work, wait_until, work
 STEPS = ("fill", "idle", "fsck", "read", "backup", "heal", "delete")
 FILES_PER_DIRECTORY = 1000
 FILES_BEFORE_KILL = 30_000
+SAMPLE_FILES = 100_000
+FILE_BYTES = 64
 # An extent of the generator has one page for its header, and one for its bytes. A hole leaves the header.
 PAGE_BYTES = 4096
 HEALING_TURN_SECONDS = 10
@@ -83,13 +86,13 @@ class Steps:
         self.cpu_per_put = (self.store.work().cpu_seconds - before) / len(probe.latencies)
         self.note("p99 of puts in an idle store, ms", probe.p99_ms())
 
-    def measure(self, name: str, files: int, action: Callable[[], object]) -> None:
+    def measure(self, name: str, files: Callable[[], float], action: Callable[[], object]) -> None:
         """Notes the cost of an action without that of the puts, which run beside its beginning."""
         began, before = time.monotonic(), self.store.work().cpu_seconds
         with Probe(self.store, self.seconds) as probe:
             action()
         used = self.store.work().cpu_seconds - before - self.cpu_per_put * len(probe.latencies)
-        self.note(f"{name}: CPU for each file, µs", 1e6 * used / files)
+        self.note(f"{name}: CPU for each file, µs", 1e6 * used / files())
         self.note(f"{name}: duration, s", time.monotonic() - began)
         self.note_puts(name, probe)
 
@@ -99,17 +102,30 @@ class Steps:
         self.note(f"{name}: puts that failed", sum(probe.failures for probe in probes))
 
     def fsck(self) -> None:
-        self.measure("fsck --quick", self.files, lambda: self.store.run("fsck", "--quick", LARGE))
+        self.measure("fsck --quick", lambda: self.files, lambda: self.store.run("fsck", "--quick", LARGE))
 
     def read(self) -> None:
-        self.measure("fsck", self.files, lambda: self.store.run("fsck", LARGE))
+        """This is what `fsck` does before the work of `fsck --quick`. It goes by the random ids of extents, so its beginning is a fair sample."""
+        read_bytes = 0
+
+        def read_sample() -> None:
+            nonlocal read_bytes
+            after = ""
+            while read_bytes < SAMPLE_FILES * FILE_BYTES * copies:
+                part = json.loads(self.store.rest("POST", f"/storage/volumes/{LARGE}/check-contents?startAfter={quote(after)}"))
+                read_bytes += part["bytes"]
+                if not (after := part["next"]):
+                    return
+
+        copies = len(self.store.node_pids())
+        self.measure("fsck, reading the contents", lambda: read_bytes / FILE_BYTES / copies, read_sample)
 
     def backup(self) -> None:
         repository = self.store.directory / "repository"
         shutil.rmtree(repository, ignore_errors=True)
         repository.mkdir()
         command = ("backup", "create", LARGE, "--to", repository.as_uri(), "--new-repository")
-        self.measure("backup", self.files, lambda: self.store.run(*command))
+        self.measure("backup", lambda: self.files, lambda: self.store.run(*command))
 
     def heal(self) -> None:
         """Runs the puts by turns, so that both rates come from the same healing."""
@@ -145,10 +161,10 @@ class Steps:
         half = self.files // 2
         used = self.store.extent_bytes()
         copies = len(self.store.node_pids())
-        self.measure("deleting every second file", half, self.delete_every_second)
+        self.measure("deleting every second file", lambda: half, self.delete_every_second)
         self.await_freeing("every second file", used - 0.95 * half * copies * PAGE_BYTES)
         self.probe_alone()
-        self.measure("rm -r", half, lambda: self.store.run("rm", "-r", "-f", f"{LARGE}:"))
+        self.measure("rm -r", lambda: half, lambda: self.store.run("rm", "-r", "-f", f"{LARGE}:"))
         self.await_freeing("all files", 0.05 * used)
 
     def delete_every_second(self) -> None:

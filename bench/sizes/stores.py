@@ -1,5 +1,6 @@
 """`moorage serve` and a cluster of three nodes, which can be filled, stopped and started again, and whose work is counted."""
 
+import base64
 import configparser
 import contextlib
 import os
@@ -15,7 +16,7 @@ from pathlib import Path
 
 from comparison import BenchError
 from comparison.moorage import FOREIGN_VARIABLES, S3_PORT_OFFSET
-from comparison.request import Presigner
+from comparison.request import Presigner, Request
 from comparison.store import NO_METADATA
 
 LARGE = "large"
@@ -109,9 +110,13 @@ class Store(ABC):
 
     def connect(self, port: int, access_key: str, secret_key: str) -> None:
         self.s3 = Presigner(port, access_key, secret_key)
+        self._authorization = "Basic " + base64.b64encode(f"{access_key}:{secret_key}".encode()).decode()
         for volume in (LARGE, OTHER):
             put = self.s3.request("PUT", f"/{volume}/ready", payload=1)
             wait_until(f"the volume {volume} takes a put", lambda: put.send() is not None)  # noqa: B023
+
+    def rest(self, method: str, target: str) -> bytes:
+        return Request(self.port, method, target, {"Authorization": self._authorization}).send()
 
     def files(self, pattern: str = "*") -> list[Path]:
         return [path for path in self.data.rglob(pattern) if path.is_file()]

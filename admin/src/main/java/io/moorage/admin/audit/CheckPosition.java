@@ -18,7 +18,7 @@ import org.jspecify.annotations.NullMarked;
 final class CheckPosition {
     private static final BaseEncoding TEXT = BaseEncoding.base64Url().omitPadding();
     private static final byte FORMAT = 1;
-    private static final int FIXED_BYTES = 33;
+    private static final int FIXED_BYTES = 34;
 
     /** In the order in which a check passes them. */
     enum Stage {
@@ -57,6 +57,9 @@ final class CheckPosition {
     /** Whether the data groups may lack extents of the volume. */
     boolean mayLackExtents;
 
+    /** Whether a member has all contents that no data group stores. */
+    boolean hasCompleteMember;
+
     boolean hasAwaitedRepairs;
 
     /** Unreadable current files, and other unreadable entries, that were reported. */
@@ -87,7 +90,7 @@ final class CheckPosition {
                 .put((byte) failures)
                 .put((byte) namedKeys)
                 .put((byte) namedElsewhere);
-        for (boolean flag : new boolean[] {isRunning, hasRecords, mayLackExtents, hasAwaitedRepairs}) {
+        for (boolean flag : new boolean[] {isRunning, hasRecords, mayLackExtents, hasCompleteMember, hasAwaitedRepairs}) {
             bytes.put((byte) (flag ? 1 : 0));
         }
         return TEXT.encode(bytes.put(text).array());
@@ -118,6 +121,7 @@ final class CheckPosition {
             at.isRunning = bytes.get() != 0;
             at.hasRecords = bytes.get() != 0;
             at.mayLackExtents = bytes.get() != 0;
+            at.hasCompleteMember = bytes.get() != 0;
             at.hasAwaitedRepairs = bytes.get() != 0;
             at.from = StandardCharsets.UTF_8.decode(bytes).toString();
             if (at.id == 0) {

@@ -196,6 +196,7 @@ final class CheckSteps {
                 return;
             }
             at.hasRecords = true;
+            at.hasCompleteMember |= own.getIsComplete();
             counts = counts.getEntries() == 0 ? own : counts;
             recordFaults.addAll(own.getFaultsList());
             own.getDamagedList()
@@ -316,6 +317,10 @@ final class CheckSteps {
         // A replica is ready only if it has all extents of its group, and the audit has shown that the groups hold all
         // of the volume.
         boolean areGroupsWhole = !at.mayLackExtents && isAtFullStrength();
+        if (areGroupsWhole && at.hasCompleteMember) {
+            at.begin(Stage.DONE);
+            return;
+        }
         UnreadableSearch search =
                 new UnreadableSearch(volume, client.calls(), client.extents(), cluster, client::clusterKeys);
         UnreadableEntries page = (areGroupsWhole ? search.withoutDataGroups() : search).after(at.from);

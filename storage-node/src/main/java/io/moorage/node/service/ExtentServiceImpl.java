@@ -274,7 +274,9 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
     private static CheckReferencesResponse checkReferences(
             Replica replica, CheckReferencesRequest request, PacedChecks.Check check) {
         try (Replica.Reading reading = replica.read(request.getMinVersion(), GrpcCalls.deadline(0))) {
-            check.expect(reading.view().recordsToCheck(request.getVolumeId()));
+            // The search for missing extents reads the record of each extent once more.
+            check.expect(reading.view().recordsToCheck(request.getVolumeId())
+                    + reading.view().volume(request.getVolumeId()).map(volume -> volume.getUsage().getExtents()).orElse(0L));
             StoreView view = reading.view().observedBy(() -> check.advance(replica::isWaitingForReaders));
             CheckReferencesResponse result = view.checkReferences(request.getVolumeId());
             if (result.getDamagedCount() > 0) {
@@ -282,7 +284,9 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
             } else if (replica.stateDamage().isKnown()) {
                 replica.stateDamage().recheck(view);
             }
-            return result;
+            boolean isComplete = result.getDamagedCount() + result.getFaultsCount() == 0
+                    && IncompleteEntries.cannotExist(replica, view, request.getVolumeId());
+            return result.toBuilder().setIsComplete(isComplete).build();
         } catch (StoreIoException e) {
             replica.stateDamage().note(e);
             return CheckReferencesResponse.newBuilder()

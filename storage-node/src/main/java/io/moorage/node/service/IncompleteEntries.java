@@ -5,12 +5,17 @@ import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.store.LostAndFound;
 import io.moorage.node.store.StoreView;
+import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.ExtentForms;
+import io.moorage.protocol.v1.CheckReferencesResponse;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.KeptEntry;
+import io.moorage.protocol.v1.ListExtentsResponse;
 import io.moorage.protocol.v1.ListIncompleteRequest;
 import io.moorage.protocol.v1.ListIncompleteResponse;
+import io.moorage.protocol.v1.StoredExtent;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -25,6 +30,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class IncompleteEntries {
     private static final int MAX_ENTRIES = 10_000;
+    private static final int PAGE = 1000;
 
     /** Size of an answer; the last entry may exceed it. */
     private static final long MAX_BYTES = 1 << 20;
@@ -43,6 +49,34 @@ final class IncompleteEntries {
         this.replica = replica;
         this.request = request;
         this.lost = Set.copyOf(request.getLostList());
+    }
+
+    /**
+     * See {@link CheckReferencesResponse#getIsComplete}. Goes through the extents in the order of their ids. A search by entries looks each
+     * one up at a random place, which costs ten times as much once the records outgrow the block cache.
+     */
+    static boolean cannotExist(Replica replica, StoreView view, long volume) {
+        ListExtentsResponse.Builder page = view.extents(volume, null, PAGE);
+        try {
+            while (true) {
+                for (StoredExtent stored : page.getExtentsList()) {
+                    Extent id = stored.getExtent();
+                    if (ExtentForms.hasWrappedKey(stored.getPlain())
+                            || (stored.hasPlace()
+                                    ? ColdPlaces.isCold(stored.getPlace())
+                                    : replica.isMissing(new ExtentKey(volume, id.getIdHigh(), id.getIdLow())))) {
+                        return false;
+                    }
+                }
+                if (!page.getMore()) {
+                    return view.borrowedExtents(volume, null, 1).getExtentsCount() == 0;
+                }
+                page = view.extents(volume, page.getExtents(PAGE - 1).getExtent(), PAGE);
+            }
+        } catch (IOException | Refusal e) {
+            // The search by entries reports the cause.
+            return false;
+        }
     }
 
     ListIncompleteResponse list(long deadlineNanos) throws IOException {
