@@ -21,6 +21,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +50,7 @@ final class EntryWriter {
     interface Listener {
         void written(Write write);
 
-        /** Precedes {@link #written} for a file that was too long for a batch. */
+        /** Precedes {@link #written} for a file, and gives its new entry. */
         default void uploaded(Write write, Entry entry) throws IOException {}
 
         /** The content is missing or damaged in the repository. */
@@ -62,12 +63,18 @@ final class EntryWriter {
     private final Repository repository;
     private final VolumeStore store;
     private final Listener listener;
+    private final LongFileWriter longFiles;
     private final AtomicLong doneBytes = new AtomicLong();
 
     EntryWriter(Repository repository, VolumeStore store, Listener listener) {
         this.repository = repository;
         this.store = store;
         this.listener = listener;
+        this.longFiles = new LongFileWriter(repository, store);
+    }
+
+    LongFileWriter longFiles() {
+        return longFiles;
     }
 
     /** Returns the sizes of the writes that have ended in any way, and the bytes that running ones have sent. */
@@ -134,13 +141,18 @@ final class EntryWriter {
                 listener.damaged(write);
             }
         }
+        Map<Write, Entry> stored = new IdentityHashMap<>();
         store.batches()
-                .put(
+                .putAndDescribe(
                         files,
                         OPTIONS,
+                        (file, entry) -> stored.put(unrefused.get(file.options().key()), entry),
                         (file, failure) ->
                                 listener.refused(unrefused.remove(file.options().key()), failure));
         doneBytes.addAndGet(bytes);
+        for (Map.Entry<Write, Entry> file : stored.entrySet()) {
+            listener.uploaded(file.getKey(), file.getValue());
+        }
         unrefused.values().forEach(listener::written);
         return null;
     }
@@ -157,20 +169,19 @@ final class EntryWriter {
     }
 
     private Void put(Write write, Pace pace) throws IOException {
-        long size = write.node.size();
-        PacedBody body =
-                new PacedBody(content(repository, write.node), size, pace, doneBytes::addAndGet, System::nanoTime);
+        AtomicLong leftBytes = new AtomicLong(write.node.size());
         try {
-            listener.uploaded(
-                    write, store.put(options(write), body, size, OPTIONS).getEntry());
+            listener.uploaded(write, longFiles.write(options(write), write.node, pace, bytes -> {
+                leftBytes.addAndGet(-bytes);
+                doneBytes.addAndGet(bytes);
+            }));
             listener.written(write);
         } catch (RepositoryException e) {
             listener.damaged(write);
         } catch (MoorageException e) {
             listener.refused(write, e);
         }
-        doneBytes.addAndGet(size - body.readBytes());
-        body.settle();
+        doneBytes.addAndGet(leftBytes.get());
         return null;
     }
 
@@ -189,7 +200,7 @@ final class EntryWriter {
     }
 
     /** A retention that has ended cannot be set again. */
-    private static ObjectLock remaining(ObjectLock lock) {
+    static ObjectLock remaining(ObjectLock lock) {
         return lock.getRetainUntilMs()
                         > System.currentTimeMillis() + Duration.ofMinutes(1).toMillis()
                 ? lock
@@ -198,7 +209,27 @@ final class EntryWriter {
 
     /** Returns the content of a file, which is read blob after blob. The stream needs no closing. */
     static InputStream content(Repository repository, TreeNode file) {
-        Iterator<String> rest = file.content().iterator();
+        return content(repository, file.content().iterator());
+    }
+
+    /** Returns the content of a file from an offset on. The blobs before the offset are not read. */
+    static InputStream content(Repository repository, TreeNode file, long offset) throws IOException {
+        List<String> blobs = file.content();
+        int first = 0;
+        long skipped = offset;
+        for (; first < blobs.size() && skipped > 0; first++) {
+            int length = repository.lengthOf(blobs.get(first));
+            if (length > skipped) {
+                break;
+            }
+            skipped -= length;
+        }
+        InputStream rest = content(repository, blobs.listIterator(first));
+        rest.skipNBytes(skipped);
+        return rest;
+    }
+
+    private static InputStream content(Repository repository, Iterator<String> rest) {
         return new InputStream() {
             private InputStream current = InputStream.nullInputStream();
 

@@ -1,7 +1,5 @@
 package io.moorage.backup;
 
-import com.google.common.hash.Hasher;
-import com.google.common.hash.Hashing;
 import com.google.common.io.BaseEncoding;
 import com.google.protobuf.ByteString;
 import io.moorage.backup.EntryWriter.Write;
@@ -40,7 +38,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>The backup is compared with the <i>base</i>, a snapshot of the volume. Each write and deletion has the precondition that the key
  * is still as in the base. So the snapshot has everything that the restore replaces, and a client's later write is never lost. An
  * interrupted restore continues by running again with the same base, and reports the same keys as if it had not been interrupted.
- * A file without a SHA-256 must be read to be compared, so a {@link ProgressLog} notes the files that are known to be equal.
+ * A file without a SHA-256 must be read to be compared, so {@link EqualContents} notes what is known to be equal.
  *
  * <p>Deletions come last, and only if the backup is whole: a key that a damaged or incomplete backup lacks may have existed.
  * See docs/development/design/backups.md.
@@ -65,6 +63,7 @@ public final class InPlaceRestore implements VolumeCopy {
     private final EntryWriter writer;
     private final ReadCheck readCheck;
     private final ProgressLog log;
+    private final EqualContents equal;
 
     /** Written hard links. Each has got the bytes of the other names of its file, which may be lost. */
     private final Queue<Write> unconfirmed = new ConcurrentLinkedQueue<>();
@@ -98,6 +97,7 @@ public final class InPlaceRestore implements VolumeCopy {
         this.readCheck = new ReadCheck(store, options.prefix, readBudgetBytes);
         this.log = new ProgressLog(
                 repository, "restore " + VolumeBackup.sourceTag(store.volume()), InstantSource.system());
+        this.equal = new EqualContents(log, options.isDryRun);
         this.repository = repository;
         this.backup = backup;
         this.store = store;
@@ -131,6 +131,10 @@ public final class InPlaceRestore implements VolumeCopy {
         boolean hasMore = isDeleting ? deleteNext() : writeOrBeginDeleting(pace);
         if (!hasMore && !options.isDryRun) {
             log.discard();
+            // A restore of other keys leaves the parts alone, because the stopped restore may be continued after it.
+            if (options.prefix.isEmpty()) {
+                writer.longFiles().discardAll();
+            }
         }
         return hasMore;
     }
@@ -206,30 +210,11 @@ public final class InPlaceRestore implements VolumeCopy {
                     : pass.present.take(next.key()).filter(entry -> former.isPresent() || !entry.getImplied());
             limit.count(next.node().size());
             boolean isListed = former.isPresent() && readCheck.isListed(next.key());
-            boolean isNoted = now.isPresent() && isNoted(next.node(), now.get());
+            long knownBytes = now.isPresent() ? equal.knownBytes(next.node(), now.get()) : 0;
             comparisons.add(
-                    workers.submit(next.node().size(), () -> compare(next, former, now, isListed, isNoted, pace)));
+                    workers.submit(next.node().size(), () -> compare(next, former, now, isListed, knownBytes, pace)));
         }
         return comparisons;
-    }
-
-    /** Whether an earlier attempt has found or put the content of a saved file in this version of an entry. */
-    private boolean isNoted(TreeNode saved, Entry entry) throws IOException {
-        return log.find(entry, 0, entry.getSize())
-                .filter(hash -> saved.content() != null && hash.equals(contentHash(saved)))
-                .isPresent();
-    }
-
-    private void note(TreeNode saved, Entry entry) throws IOException {
-        if (!options.isDryRun) {
-            log.add(entry, 0, entry.getSize(), contentHash(saved));
-        }
-    }
-
-    private static String contentHash(TreeNode file) {
-        Hasher hasher = Hashing.sha256().newHasher();
-        file.content().forEach(hasher::putUnencodedChars);
-        return hasher.hash().toString();
     }
 
     /** Waits for the running comparisons, starts the writes that they ask for, and waits for the writes before these. */
@@ -248,17 +233,18 @@ public final class InPlaceRestore implements VolumeCopy {
     /**
      * Returns the write that a key needs, or records why it needs none.
      *
-     * @param isNoted whether {@code now} is known to have the saved content
+     * @param knownBytes how many bytes at the start of {@code now} are known to be the saved ones
      */
     private Optional<Write> compare(
-            KeyedNode saved, Optional<Entry> former, Optional<Entry> now, boolean isListed, boolean isNoted, Pace pace)
+            KeyedNode saved, Optional<Entry> former, Optional<Entry> now, boolean isListed, long knownBytes, Pace pace)
             throws IOException {
-        boolean isLost = isListed && !readCheck.isReadable(saved.key(), asOfBase, pace);
+        // An attempt that has left parts has read the listed file already, and has begun to replace it.
+        boolean isLost = isListed && (writer.longFiles().hasParts(saved.key()) || !readCheck.isReadable(saved.key(), asOfBase, pace));
         Outcome change = former.isEmpty() ? Outcome.ADDED : Outcome.OVERWRITTEN;
         boolean hasLease = former.filter(entry -> entry.getLeaseId() != 0).isPresent();
         Likeness likeness = hasLease || isLost || former.isEmpty()
                 ? Likeness.DIFFERENT
-                : likeness(saved.node(), former.get(), isNoted && !isChanged(former, now), asOfBase, pace);
+                : likeness(saved.node(), former.get(), isChanged(former, now) ? 0 : knownBytes, asOfBase, pace);
         if (hasLease) {
             report.add(Outcome.SKIPPED, saved.key());
         } else if (likeness != Likeness.DIFFERENT) {
@@ -269,7 +255,7 @@ public final class InPlaceRestore implements VolumeCopy {
             }
         } else if (isChanged(former, now)) {
             boolean isRestored = now.isPresent()
-                    && likeness(saved.node(), now.get(), isNoted, EntryWriter.OPTIONS, pace) != Likeness.DIFFERENT;
+                    && likeness(saved.node(), now.get(), knownBytes, EntryWriter.OPTIONS, pace) != Likeness.DIFFERENT;
             report.add(isRestored ? change : Outcome.SKIPPED, saved.key());
         } else if (options.isDryRun) {
             report.add(change, saved.key());
@@ -342,7 +328,7 @@ public final class InPlaceRestore implements VolumeCopy {
     }
 
     /** Compares all but the object lock: a retention that was extended or a hold that was lifted is no reason to write a file. */
-    private Likeness likeness(TreeNode node, Entry entry, boolean isNoted, CallOptions state, Pace pace)
+    private Likeness likeness(TreeNode node, Entry entry, long knownBytes, CallOptions state, Pace pace)
             throws IOException {
         Entry saved = node.entry();
         if (node.size() != entry.getSize()
@@ -354,23 +340,29 @@ public final class InPlaceRestore implements VolumeCopy {
                 || !saved.getDigestsList().equals(entry.getDigestsList())) {
             return Likeness.DIFFERENT;
         }
+        if (knownBytes > 0 && knownBytes == node.size()) {
+            return Likeness.EQUAL_BUT_UNREAD;
+        }
         boolean isSame = node.size() == 0
-                || isNoted
                 || isSameVolume && node.hasVersionOf(entry)
                 || saved.getDigestsList().stream()
                         .anyMatch(digest -> digest.getAlgorithm().equals("sha-256"));
         if (!isSame) {
-            return hasContent(node, entry.getKey(), state, pace) ? Likeness.EQUAL : Likeness.DIFFERENT;
+            return hasContent(node, entry, knownBytes, state, pace) ? Likeness.EQUAL : Likeness.DIFFERENT;
         }
         return switch (readCheck.check(entry, state, pace)) {
-            case READABLE -> Likeness.EQUAL;
+            case READABLE -> {
+                equal.noteFile(node, entry);
+                yield Likeness.EQUAL;
+            }
             case NOT_READ -> Likeness.EQUAL_BUT_UNREAD;
             case UNREADABLE -> Likeness.DIFFERENT;
         };
     }
 
     /** Hashes a file of the volume in the pieces that a backup cuts, and compares with the ids of the blobs. Downloads nothing. */
-    private boolean hasContent(TreeNode node, String key, CallOptions state, Pace pace) throws IOException {
+    private boolean hasContent(TreeNode node, Entry listed, long knownBytes, CallOptions state, Pace pace) throws IOException {
+        String key = listed.getKey();
         long pieceBytes = VolumeBackup.pieceBytes(node.size());
         if (node.target().isEmpty() && node.content().size() != (node.size() + pieceBytes - 1) / pieceBytes) {
             return false;
@@ -382,18 +374,20 @@ public final class InPlaceRestore implements VolumeCopy {
             if (node.target().isPresent()) {
                 return node.target().get().equals(ByteString.readFrom(new RangeInputStream(reader, 0, node.size())));
             }
-            long offset = 0;
-            for (String blob : node.content()) {
+            // A client may have written the file since it was listed.
+            long offset = reader.entry().getVersion() == listed.getVersion() ? knownBytes : 0;
+            for (int piece = (int) (offset / pieceBytes); piece < node.content().size(); piece++) {
                 MessageDigest hash = BulkCrypto.sha256();
                 long length = Math.min(pieceBytes, node.size() - offset);
                 pace.take(length);
                 reader.transferTo(offset, length, new DigestOutputStream(OutputStream.nullOutputStream(), hash));
-                if (!BaseEncoding.base16().lowerCase().encode(hash.digest()).equals(blob)) {
+                if (!BaseEncoding.base16().lowerCase().encode(hash.digest()).equals(node.content().get(piece))) {
                     return false;
                 }
                 offset += length;
+                equal.notePieces(node, reader.entry(), piece + 1);
             }
-            note(node, reader.entry());
+            equal.noteFile(node, reader.entry());
             return true;
         } catch (MoorageException e) {
             FileAttempts.checkIsAboutFile(e, store, key, state);
@@ -417,7 +411,7 @@ public final class InPlaceRestore implements VolumeCopy {
         public void uploaded(Write write, Entry entry) throws IOException {
             // A hard link gets the bytes of the other names of its file.
             if (write.linkTag() == 0) {
-                note(write.node(), entry);
+                equal.noteFile(write.node(), entry);
             }
         }
 

@@ -76,10 +76,6 @@ final class PacedBody extends InputStream {
         return read;
     }
 
-    long readBytes() {
-        return readBytes;
-    }
-
     /** Pays for the bytes that were read without waiting. */
     void settle() throws InterruptedIOException {
         while (paidBytes < readBytes) {

@@ -161,7 +161,7 @@ final class ProgressLog {
         return notes;
     }
 
-    /** A copy goes on without its notes, for example if it restores from a read-only repository. */
+    /** Stores notes in a new file. A failure is only logged, because a restore must also work with a read-only repository. */
     private void write(List<Note> notes) {
         if (notes.isEmpty()) {
             return;

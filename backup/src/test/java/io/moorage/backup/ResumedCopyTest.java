@@ -9,7 +9,19 @@ import io.moorage.backup.repository.StoredBackup;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.objectstore.TargetLocation;
+import io.moorage.client.PutOptions;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.Pace;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.protocol.v1.ObjectLock;
+import io.moorage.protocol.v1.PosixFields;
+import io.moorage.protocol.v1.UpdateVolume;
+import io.moorage.protocol.v1.VolumeSpec;
+import io.moorage.testkit.TestTree;
+import java.io.ByteArrayInputStream;
+import java.util.Arrays;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.testkit.OneNodeCluster;
@@ -154,6 +166,158 @@ class ResumedCopyTest {
         assertThat(pacedBytes).as("one file is compared, and written").hasValue(2 * 70_000);
         assertHasFiles(volume);
         assertThat(filesIn("progress")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {13, 21})
+    void restoreContinuesWithinALongFile(int mib) throws Exception {
+        put("long", mib * MIB + 5);
+        finishBackup();
+        VolumeStore restored = CLUSTER.newVolume();
+        try (Repository repository = open(Access.READ)) {
+            VolumeRestore restore = new VolumeRestore(repository, repository.backups().get(0));
+            stop(restore.begin(restored, ""), 12 * MIB);
+            assertThat(restored.stat("long", CALL)).isEmpty();
+            try (VolumeCopy next = restore.begin(restored, "")) {
+                runSteps(next, stopAfter(Long.MAX_VALUE));
+                assertThat(next.doneBytes()).isEqualTo((long) mib * MIB + 5);
+            }
+        }
+        assertThat(pacedBytes).hasValue((mib - 8L) * MIB + 5);
+        assertHasFiles(restored);
+        assertThat(partsIn(restored)).isEmpty();
+    }
+
+    @Test
+    void restoreInPlaceContinuesToCompareAndThenToWriteALongFile() throws Exception {
+        put("long", 18 * MIB);
+        finishBackup();
+        byte[] changed = files.get("long").clone();
+        changed[17 * MIB]++;
+        TestFiles.put(volume, "long", changed, CALL);
+        try (Repository repository = open(Access.READ)) {
+            stop(restoreInPlace(repository), 9 * MIB);
+            // This attempt compares the last 10 MiB, and writes 12.
+            stop(restoreInPlace(repository), 22 * MIB);
+            assertThat(TestFiles.get(volume, "long", CALL)).isEqualTo(changed);
+            finish(restoreInPlace(repository));
+        }
+        assertThat(pacedBytes).as("2 MiB are compared, and 10 written").hasValue(12L * MIB);
+        assertHasFiles(volume);
+    }
+
+    @Test
+    void partsOfAnotherBackupAreNotUsed() throws Exception {
+        put("long", 13 * MIB);
+        finishBackup();
+        put("long", 13 * MIB);
+        finishBackup();
+        TestFiles.put(volume, "long", new byte[1], CALL);
+        try (Repository repository = open(Access.READ)) {
+            stop(restoreInPlace(repository), 12 * MIB);
+            assertThat(partsIn(volume)).hasSize(1);
+            new InPlaceRestore(repository, repository.backups().get(1), volume, new InPlaceRestore.Options("", false, false, pin()))
+                    .run();
+        }
+        assertHasFiles(volume);
+        assertThat(partsIn(volume)).isEmpty();
+    }
+
+    @Test
+    void longFileIsReplacedAlthoughTheQuotaHasNoRoomForItsParts() throws Exception {
+        put("long", 13 * MIB);
+        finishBackup();
+        TestFiles.put(volume, "long", new byte[12 * MIB], CALL);
+        VolumeSpec.Builder spec = volume.replication().read().getSpec().toBuilder().setQuotaBytes(14L * MIB);
+        CLUSTER.client()
+                .calls()
+                .submit(
+                        volume.volume(),
+                        Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setSpec(spec)),
+                        CALL);
+        try (Repository repository = open(Access.READ)) {
+            finish(restoreInPlace(repository));
+        }
+        assertHasFiles(volume);
+    }
+
+    @Test
+    void restoreInPlaceDoesNotSpendItsReadBudgetOnFilesThatAStoppedOneHasWrittenOrRead() throws Exception {
+        for (int i = 0; i < 20; i++) {
+            put("small-" + i, 1000);
+        }
+        finishBackup();
+        for (int i = 0; i < 10; i++) {
+            TestFiles.put(volume, "small-" + i, new byte[1], CALL);
+        }
+        try (Repository repository = open(Access.READ)) {
+            StoredBackup backup = repository.backups().get(0);
+            try (InPlaceRestore stopped = new InPlaceRestore(repository, backup, volume, new InPlaceRestore.Options("", true, false, pin()))) {
+                assertThat(stopped.step(stopAfter(Long.MAX_VALUE))).as("deletions follow").isTrue();
+            }
+            assertThat(pacedBytes).hasValue(20_000);
+            InPlaceRestore next = new InPlaceRestore(repository, backup, volume, new InPlaceRestore.Options("", true, false, pin()));
+            finish(next);
+            assertThat(next.report().unread()).isEqualTo(20);
+        }
+        assertThat(pacedBytes).hasValue(0);
+        assertHasFiles(volume);
+    }
+
+    @Test
+    void fileInPartsKeepsItsPropertiesAndHoles() throws Exception {
+        byte[] content = new byte[20 * MIB];
+        content[0] = 1;
+        content[19 * MIB] = 1;
+        List<MetadataItem> items = List.of(MetadataItem.newBuilder().setName("a").setValue("b").build());
+        PutOptions options = new PutOptions(
+                        "sparse", "text/plain", items, Precondition.getDefaultInstance(), List::of, () -> items,
+                        ObjectLock.newBuilder().setLegalHold(true).build())
+                .withPosix(PosixFields.newBuilder().setMode(FileModes.REGULAR | 0600).build());
+        Entry saved = volume.put(options, new ByteArrayInputStream(content), content.length, CALL).getEntry();
+        files.put("sparse", content);
+        finishBackup();
+        VolumeStore restored = CLUSTER.newVolume();
+        try (Repository repository = open(Access.READ)) {
+            VolumeRestore restore = new VolumeRestore(repository, repository.backups().get(0));
+            stop(restore.begin(restored, ""), 12 * MIB);
+            finish(restore.begin(restored, ""));
+        }
+        assertHasFiles(restored);
+        assertThat(TestTree.allocatedBytes(restored, "sparse")).isEqualTo(MIB);
+        Entry entry = restored.stat("sparse", CALL).orElseThrow();
+        assertThat(List.of(entry.getContentType(), entry.getMetadataList(), entry.getAttributesList(), entry.getLock(), entry.getPosix()))
+                .containsExactly("text/plain", items, items, saved.getLock(), saved.getPosix());
+    }
+
+    @Test
+    void contentBeginsAtAnyOffset() throws Exception {
+        put("file", 2 * MIB + 9);
+        finishBackup();
+        byte[] content = files.get("file");
+        try (Repository repository = open(Access.READ)) {
+            TreeNode node = TreeReader.of(repository, repository.backups().get(0), "", damaged -> {}).peek().orElseThrow().node();
+            for (int offset : List.of(0, 1, MIB, MIB + 7, content.length)) {
+                assertThat(EntryWriter.content(repository, node, offset).readAllBytes())
+                        .isEqualTo(Arrays.copyOfRange(content, offset, content.length));
+            }
+        }
+    }
+
+    private void stop(VolumeCopy copy, int paidBytes) {
+        try (copy) {
+            assertThatThrownBy(() -> runSteps(copy, stopAfter(paidBytes))).hasMessage("stopped");
+        }
+    }
+
+    private void finish(VolumeCopy copy) throws Exception {
+        try (copy) {
+            runSteps(copy, stopAfter(Long.MAX_VALUE));
+        }
+    }
+
+    private static List<Entry> partsIn(VolumeStore store) {
+        return store.hidden().list(StoreLimits.RESTORED_PARTS, "", "", 100, CALL).getEntriesList();
     }
 
     private InPlaceRestore restoreInPlace(Repository repository) {

@@ -7,6 +7,7 @@ import io.moorage.client.rpc.GroupCalls;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Content;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReadContentsRequest;
 import java.io.IOException;
@@ -70,6 +71,26 @@ public final class FileBatches {
             ToIntFunction<String> positions,
             BiConsumer<SmallFile, MoorageException> onFailure)
             throws IOException {
+        put(files, call, positions, (file, entry) -> {}, onFailure);
+    }
+
+    /** Like {@code put}, and passes the new entry of each stored file to {@code onStored}. */
+    public void putAndDescribe(
+            List<SmallFile> files,
+            CallOptions call,
+            BiConsumer<SmallFile, Entry> onStored,
+            BiConsumer<SmallFile, MoorageException> onFailure)
+            throws IOException {
+        put(files, call, key -> 0, onStored, onFailure);
+    }
+
+    private void put(
+            List<SmallFile> files,
+            CallOptions call,
+            ToIntFunction<String> positions,
+            BiConsumer<SmallFile, Entry> onStored,
+            BiConsumer<SmallFile, MoorageException> onFailure)
+            throws IOException {
         // A single put encrypts the content with the key that the options or the volume name. Inline content would be
         // plain.
         boolean hasDefault = store.encryptsByDefault(call);
@@ -93,6 +114,7 @@ public final class FileBatches {
                         commands,
                         call,
                         index -> firstStep.applyAsInt(inline.get(index)),
+                        (result, index) -> onStored.accept(inline.get(index), result.getChange().getEntry()),
                         (failure, index) -> {
                             SmallFile file = inline.get(index);
                             if (failure.code() == ErrorCode.ERROR_CODE_DISK_FULL) {
@@ -109,7 +131,7 @@ public final class FileBatches {
         for (Map.Entry<SmallFile, Integer> step : single) {
             SmallFile file = step.getKey();
             try {
-                store.put(file.options, file.content.newInput(), file.content.size(), call.atStep(step.getValue()));
+                onStored.accept(file, store.put(file.options, file.content.newInput(), file.content.size(), call.atStep(step.getValue())).getEntry());
             } catch (MoorageException e) {
                 onFailure.accept(file, e);
             }

@@ -66,6 +66,9 @@ public final class StoreLimits {
     /** Has a hidden directory for each multipart upload. */
     public static final String UPLOADS = "\u0001s3/uploads/";
 
+    /** Has a hidden directory for each long file that a restore from a backup has begun. */
+    public static final String RESTORED_PARTS = "\u0001restore/";
+
     /** Name of the entry that begins an upload, in its directory. */
     public static final String UPLOAD_RECORD = "upload";
 

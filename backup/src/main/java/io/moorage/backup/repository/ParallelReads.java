@@ -28,7 +28,7 @@ final class ParallelReads {
 
     private ParallelReads() {}
 
-    /** Passes each name and what was read to the consumer, in the order of the names and on the caller's thread. */
+    /** Reads the named files, eight at a time. Calls the consumer with the name and the content of each file, in the order of the names and on the caller's thread. */
     static <T> void forEach(List<String> names, Reader<T> reader, BiConsumer<String, Optional<T>> consumer)
             throws IOException {
         ExecutorService threads = Executors.newFixedThreadPool(THREADS, DaemonThreads.named("repository-read"));

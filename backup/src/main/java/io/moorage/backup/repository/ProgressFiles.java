@@ -29,7 +29,7 @@ import org.jspecify.annotations.NullMarked;
 public final class ProgressFiles {
     public static final int FINGERPRINT_BYTES = 16;
 
-    /** A series expires when its task has made no progress for so long. A monthly schedule comes back in time. */
+    /** A series expires when its newest file has this age. The age exceeds a month, so that a monthly backup can continue the previous one. */
     private static final Duration MAX_IDLE = Duration.ofDays(35);
 
     /** A single file expires at this age, so that a task that never ends does not keep the data of replaced files for ever. */

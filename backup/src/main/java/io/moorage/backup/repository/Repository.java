@@ -229,6 +229,13 @@ public final class Repository implements Closeable {
         return load(blob, index.find(blob));
     }
 
+    /** Returns the length of a blob's content, without reading the blob. */
+    public int lengthOf(String blob) throws RepositoryException {
+        BlobIndex.Location location =
+                index.find(blob).orElseThrow(() -> new RepositoryException("blob " + blob + " is missing in " + target));
+        return location.rawLength() == 0 ? location.length() - RepositoryKey.OVERHEAD : location.rawLength();
+    }
+
     /** Reads and verifies the blob of exactly this type. */
     byte[] load(PackedBlob blob) throws IOException {
         return load(blob.id(), index.find(blob.type(), blob.id()));

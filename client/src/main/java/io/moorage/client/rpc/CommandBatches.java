@@ -52,6 +52,17 @@ public final class CommandBatches {
             CallOptions options,
             IntUnaryOperator steps,
             ObjIntConsumer<MoorageException> onFailure) {
+        submit(volume, commands, options, steps, (result, index) -> {}, onFailure);
+    }
+
+    /** Like the other {@code submit}, and passes the result and the index of each successful command to {@code onSuccess}. */
+    public void submit(
+            VolumeRef volume,
+            List<Command.Builder> commands,
+            CallOptions options,
+            IntUnaryOperator steps,
+            ObjIntConsumer<Result> onSuccess,
+            ObjIntConsumer<MoorageException> onFailure) {
         CallOptions effective = options.withDefaultConsistency(volume.consistency());
         List<Command> built = commands.stream()
                 .map(each ->
@@ -65,10 +76,10 @@ public final class CommandBatches {
                         .orElseGet(session::begin))
                 .toList();
         try {
-            BitSet applied = attempt(servingGroup(volume, built), built, requests);
+            BitSet applied = attempt(servingGroup(volume, built), built, requests, onSuccess);
             for (int i = applied.nextClearBit(0); i < built.size(); i = applied.nextClearBit(i + 1)) {
                 try {
-                    calls.submit(volume.group(), built.get(i), requests.get(i), effective);
+                    onSuccess.accept(calls.submit(volume.group(), built.get(i), requests.get(i), effective), i);
                 } catch (MoorageException e) {
                     onFailure.accept(e, i);
                 }
@@ -113,7 +124,7 @@ public final class CommandBatches {
     }
 
     /** Makes one attempt of each command, and returns the indexes of those that succeeded. */
-    private BitSet attempt(GroupId group, List<Command> commands, List<ClientSession.Request> requests) {
+    private BitSet attempt(GroupId group, List<Command> commands, List<ClientSession.Request> requests, ObjIntConsumer<Result> onSuccess) {
         List<Supplier<Answer>> answers = calls.attemptAll(
                 group,
                 IntStream.range(0, commands.size())
@@ -124,7 +135,10 @@ public final class CommandBatches {
             try {
                 Result result = answers.get(i).get().getSubmit().getResult();
                 calls.sawVersion(group, result.getVersion());
-                applied.set(i, !result.hasFailure());
+                if (!result.hasFailure()) {
+                    applied.set(i);
+                    onSuccess.accept(result, i);
+                }
             } catch (CallFailure e) {
                 if (!e.detail().getNotApplied()) {
                     requests.get(i).uncertain();

@@ -26,7 +26,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One pass over a volume, page by page: first its incomplete uploads, then the versions of its keys, newest first. Not thread-safe.
+ * One pass over a volume, page by page: first its incomplete uploads and restores, then the versions of its keys, newest first. Not thread-safe.
  *
  * <p>Each deletion names the version that was examined, and fails if the key has changed since. Locked versions stay.
  */
@@ -80,6 +80,9 @@ final class LifecycleScan {
     boolean advance(LifecycleEvaluation rules, Instant now) {
         if (listsUploads) {
             listsUploads = abortUploads(rules, now);
+            if (!listsUploads) {
+                AbandonedRestores.deleteParts(store, now);
+            }
             return listsUploads || listsVersions;
         }
         return expireVersions(rules, now);

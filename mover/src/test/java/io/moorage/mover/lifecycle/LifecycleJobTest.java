@@ -20,6 +20,7 @@ import io.moorage.mover.assignment.StoreLocations;
 import io.moorage.mover.jobs.Job.Next;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Pace;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.ClusterAccess;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;
@@ -275,6 +276,20 @@ class LifecycleJobTest {
             assertThat(step().state()).as("%s", wish).isEqualTo(JobState.JOB_STATE_WAITING);
         }
 
+        assertThat(keys()).containsExactly("a");
+    }
+
+    @Test
+    void thePartsOfAStoppedRestoreStayForSevenDays() throws IOException {
+        String part = StoreLimits.RESTORED_PARTS + "file/0";
+        putAll(part, "a");
+        assignAfter(Duration.ofDays(6));
+        finishScan();
+        assertThat(store.hidden().stat(part, CallOptions.DEFAULT)).isPresent();
+
+        assignAfter(Duration.ofDays(2));
+        finishScan();
+        assertThat(store.hidden().stat(part, CallOptions.DEFAULT)).isEmpty();
         assertThat(keys()).containsExactly("a");
     }
 
