@@ -142,6 +142,12 @@ public final class LocalClusterClient {
         return find(path(resource));
     }
 
+    /** Returns all of the cluster's resources that have the kind of this one. */
+    public List<JsonNode> listKind(JsonNode resource) throws IOException {
+        String path = path(resource);
+        return get(path.substring(0, path.lastIndexOf('/'))).path("items").valueStream().toList();
+    }
+
     private Optional<JsonNode> find(String path) throws IOException {
         try {
             return Optional.of(get(path));

@@ -24,6 +24,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -47,6 +48,8 @@ public final class BackupCommands extends CliCommand.Group {
                         + " kubectl."
             })
     static final class Create extends CliCommand {
+        private static final List<String> FAILURES = List.of("CopyFailed", "SourceNotReady", "DeadlineExceeded");
+
         @Parameters(paramLabel = "VOLUME", description = "name of the volume")
         private String volume;
 
@@ -70,10 +73,10 @@ public final class BackupCommands extends CliCommand.Group {
             }
             ObjectNode secret = repository.secret(session, "backup");
             resource.withObject("/spec").set("repository", repository.field("backup"));
+            awaitEarlierBackups(cluster, resource);
             cluster.apply(secret);
             cluster.apply(resource);
-            JsonNode backup = ProgressLine.awaitOutcome(
-                    session, cluster, resource, List.of("CopyFailed", "SourceNotReady", "DeadlineExceeded"));
+            JsonNode backup = ProgressLine.awaitOutcome(session, cluster, resource, FAILURES);
             if (!LocalClusterClient.isTrue(backup, Moorage.READY)) {
                 cluster.delete(resource);
                 repository.warnOfOtherPasswords(session);
@@ -88,6 +91,34 @@ public final class BackupCommands extends CliCommand.Group {
             }
             session.printAnswer(backup.path("status"), LocalClusterClient.message(backup, Moorage.READY));
             return ExitCode.DONE;
+        }
+
+        /** A Backup continues when its command is interrupted. A second one beside it would copy the same data again. */
+        private void awaitEarlierBackups(LocalClusterClient cluster, JsonNode next) throws IOException {
+            for (JsonNode earlier : cluster.listKind(next)) {
+                if (!isCopyingTheSame(earlier, next)) {
+                    continue;
+                }
+                session.info("waiting for Backup " + earlier.at("/metadata/name").asText()
+                        + ", which is still copying this volume; the new backup then copies only the changes");
+                try {
+                    ProgressLine.awaitOutcome(session, cluster, earlier, FAILURES);
+                } catch (Failure e) {
+                    // The earlier Backup may have been deleted.
+                    if (e.exitCode() != ExitCode.NOT_FOUND) {
+                        throw e;
+                    }
+                }
+            }
+        }
+
+        private static boolean isCopyingTheSame(JsonNode earlier, JsonNode next) {
+            String reason = LocalClusterClient.condition(earlier, Moorage.READY).path("reason").asText();
+            JsonNode pause = earlier.at("/metadata/annotations").path(Moorage.PAUSE_ANNOTATION);
+            return reason.equals(BackupReconciler.COPYING)
+                    && !pause.asText().equals("true")
+                    && Stream.of("/spec/source", "/spec/repository/url")
+                            .allMatch(field -> earlier.at(field).equals(next.at(field)));
         }
 
         /** The status has only the first keys, so this reads them from the repository. */

@@ -60,6 +60,9 @@ public final class BackupReconciler implements Reconciler<Backup> {
     /** Reason of a Ready condition: the backup was given up. */
     static final String GIVEN_UP = "DeadlineExceeded";
 
+    /** Reason of a Ready condition: the copy runs or is queued. */
+    public static final String COPYING = "Copying";
+
     /** Annotation: "true" lets a Backup create its repository, although earlier Backups were stored at that URL. */
     public static final String NEW_REPOSITORY = "moorage.io/new-repository";
 
@@ -70,7 +73,6 @@ public final class BackupReconciler implements Reconciler<Backup> {
     private static final ObjectMapper JSON =
             new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
 
-    private static final String COPYING = "Copying";
     private static final String FAILED = "CopyFailed";
 
     /** The round that follows the last status forgets the job. */
