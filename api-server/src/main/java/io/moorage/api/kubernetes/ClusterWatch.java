@@ -8,11 +8,13 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.informers.ResourceEventHandler;
 import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
 import io.github.bucket4j.Bucket;
+import io.moorage.client.MoorageException;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.crds.StorageNodes;
 import io.moorage.crds.Volume;
 import io.moorage.protocol.InProcess;
+import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -24,6 +26,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -65,6 +68,9 @@ final class ClusterWatch implements AutoCloseable {
                     limit -> limit.capacity(QUERIES_PER_SECOND).refillGreedy(QUERIES_PER_SECOND, Duration.ofSeconds(1)))
             .build();
 
+    /** Counts the deletions of volumes, so that a query notices one that has overtaken its answer. */
+    private final AtomicLong withdrawals = new AtomicLong();
+
     private volatile String lastFailure = "no answer yet";
 
     /** @param nodesChanged called when the cluster's nodes or their addresses may have changed */
@@ -91,6 +97,10 @@ final class ClusterWatch implements AutoCloseable {
                 .withLabels(Map.of(
                         StorageNodes.CLUSTER_LABEL, cluster, StorageNodes.COMPONENT_LABEL, StorageNodes.COMPONENT))
                 .runnableInformer(0);
+        onVolumeWithdrawn(name -> {
+            withdrawals.incrementAndGet();
+            forgetQuery(name);
+        });
     }
 
     /** Tells a listener the name of each volume that is deleted or locked, perhaps several times. */
@@ -187,10 +197,14 @@ final class ClusterWatch implements AutoCloseable {
             return Optional.empty();
         }
         try {
+            long withdrawalsBefore = withdrawals.get();
             Optional<Volume> answer = Optional.ofNullable(
                             kubernetes.resource(Volume.class, name).get())
                     .filter(this::belongsToCluster);
             queried.put(name, answer);
+            if (withdrawals.get() != withdrawalsBefore) {
+                forgetQuery(name);
+            }
             return answer;
         } catch (KubernetesClientException e) {
             LOG.debug("cannot query Kubernetes for volume {}: {}", name, e.getMessage());
@@ -201,6 +215,52 @@ final class ClusterWatch implements AutoCloseable {
     /** Makes the next {@link #query} for this name ask Kubernetes again. */
     void forgetQuery(String name) {
         queried.invalidate(name);
+    }
+
+    /** Whether the watch has a Volume of this name with another UID. */
+    boolean hasOther(String name, String uid) {
+        return volume(name)
+                .filter(seen -> !Objects.equals(seen.getMetadata().getUid(), uid))
+                .isPresent();
+    }
+
+    /**
+     * Checks a Volume that was read from Kubernetes before a request changes it. The request was authorized by the watched Volume, which
+     * must not be a deleted one of the same name.
+     *
+     * @throws MoorageException UNAVAILABLE if the watch is behind
+     */
+    void checkHasNoFormer(Volume present) {
+        String name = present.getMetadata().getName();
+        if (hasOther(name, present.getMetadata().getUid())) {
+            throw behind(name);
+        }
+    }
+
+    /** See {@link io.moorage.api.volumes.VolumeSettings#awaitDeletionSeen}. Shares the rate limit of {@link #query}. */
+    void awaitDeletionSeen(String name, Duration wait) {
+        Volume seen = volume(name).orElse(null);
+        if (seen == null || !volumes.isWatching() || !queries.tryConsume(1)) {
+            return;
+        }
+        Volume present;
+        try {
+            present = kubernetes.resource(Volume.class, name).get();
+        } catch (KubernetesClientException e) {
+            LOG.debug("cannot query Kubernetes for volume {}: {}", name, e.getMessage());
+            return;
+        }
+        if ((present == null || !VolumeResources.sameObject(present, seen))
+                && !await(() -> volume(name).filter(now -> VolumeResources.sameObject(now, seen)).isEmpty(), wait)) {
+            throw behind(name);
+        }
+    }
+
+    private static MoorageException behind(String name) {
+        return MoorageException.retryable(
+                ErrorCode.ERROR_CODE_UNAVAILABLE,
+                "volume '" + name + "' was deleted, and this API server still has its settings; retry",
+                Duration.ofSeconds(1));
     }
 
     /** The volumes of this cluster, also those that are being deleted. */

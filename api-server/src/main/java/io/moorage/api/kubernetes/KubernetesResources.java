@@ -173,6 +173,7 @@ final class KubernetesResources implements ResourceAccess {
                     if (!watch.belongsToCluster(volume)) {
                         throw VolumeResources.notFound(name);
                     }
+                    watch.checkHasNoFormer(volume);
                     return attempt.apply(resource, volume);
                 });
     }

@@ -25,6 +25,7 @@ import io.moorage.crds.VolumeMarks;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.stripe.CodeChoice;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
@@ -147,18 +148,35 @@ final class KubernetesVolumes implements VolumeSettings {
                     ErrorCode.ERROR_CODE_UNAVAILABLE,
                     "whether the name '" + name + "' is free is not known while a group has no leader; retry");
         }
-        return !live.stored(name).isEmpty()
+        return !live.requireStored(name, groupsWithVolumes()).isEmpty()
                 || deleted().stream()
                         .anyMatch(volume -> volume.volume().getSpec().getName().equals(name));
     }
 
     @Override
     public boolean hasStoredEntries(String name) {
-        return live.storedSpec(name).isPresent()
-                && live.stored(name).stream()
-                        .flatMap(ref -> live.reportedVolume(ref).stream())
-                        .map(found -> found.volume().getUsage())
-                        .anyMatch(usage -> usage.getEntries() + usage.getKeptVersions() > 0);
+        return live.requireStored(name, groupsWithVolumes()).stream()
+                .map(stored -> stored.getUsage())
+                .anyMatch(usage -> usage.getEntries() + usage.getKeptVersions() > 0);
+    }
+
+    private List<GroupId> groupsWithVolumes() {
+        return watch.cluster().stream()
+                .filter(cluster -> cluster.getStatus() != null)
+                .flatMap(cluster -> cluster.getStatus().groups().stream())
+                .filter(group -> group.erasureCode() == null)
+                .map(group -> GroupId.parse(group.id()))
+                .toList();
+    }
+
+    @Override
+    public void awaitDeletionSeen(String name, Duration wait) {
+        watch.awaitDeletionSeen(name, wait);
+    }
+
+    @Override
+    public boolean isReplaced(DescribedVolume described) {
+        return watch.hasOther(described.name(), described.uid());
     }
 
     @Override
@@ -462,6 +480,7 @@ final class KubernetesVolumes implements VolumeSettings {
         if (!watch.belongsToCluster(volume) || VolumeResources.isBeingDeleted(volume)) {
             throw VolumeResources.notFound(name);
         }
+        watch.checkHasNoFormer(volume);
         return volume;
     }
 

@@ -161,8 +161,53 @@ final class LiveCluster {
                 .toList();
     }
 
-    /** The settings that the storage nodes had for a volume of this name, at most {@link #MAX_AGE} ago. */
+    /**
+     * Returns the volumes of a name that the storage nodes have now. Unlike {@link #stored}, it never takes a silent group for an empty one.
+     *
+     * @param expected the groups that the StorageCluster lists, except striped ones
+     * @throws MoorageException UNAVAILABLE if a group that may have such a volume does not answer
+     */
+    List<Volume> requireStored(String name, List<GroupId> expected) {
+        invalidate();
+        ClusterSnapshot cluster = snapshot();
+        if (!cluster.isComplete()
+                && (cluster.groups().isEmpty()
+                        || expected.stream().anyMatch(id -> cluster.group(id).isEmpty()))) {
+            throw unknownName(name, "these storage nodes do not answer: " + cluster.describeUnreachable());
+        }
+        List<Volume> stored = new ArrayList<>();
+        for (GroupSnapshot group : cluster.groups()) {
+            if (group.keys().exist() && group.leader().isEmpty()) {
+                // The group may be locked. Its notes name its volumes.
+                if (group.keys().keeps(name)) {
+                    throw unknownName(name, "the encrypted group " + group.id() + " has no leader");
+                }
+            } else if (group.code().isEmpty() && !group.members().isEmpty()) {
+                stored.addAll(named(name, group));
+            }
+        }
+        return stored;
+    }
+
+    private List<Volume> named(String name, GroupSnapshot group) {
+        CallOptions options = QUORUM.withConsistency(
+                group.leader().isPresent() ? Consistency.CONSISTENCY_STRONG : Consistency.CONSISTENCY_EVENTUAL);
+        try {
+            return client.volumes(group.id(), options).stream()
+                    .filter(volume -> volume.getSpec().getName().equals(name))
+                    .toList();
+        } catch (MoorageException e) {
+            throw unknownName(name, "group " + group.id() + " does not answer");
+        }
+    }
+
+    private static MoorageException unknownName(String name, String why) {
+        return unavailable("it is not known whether a deleted volume '" + name + "' has left data, because " + why + "; retry");
+    }
+
+    /** Returns the settings of the stored volume of this name, if it has entries and its group answers. */
     Optional<VolumeSpec> storedSpec(String name) {
+        invalidate();
         return snapshot().ledGroups().stream()
                 .flatMap(group -> volumes(group.id()).values().stream())
                 .filter(volume ->

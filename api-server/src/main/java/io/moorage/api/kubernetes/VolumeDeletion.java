@@ -57,6 +57,7 @@ final class VolumeDeletion {
                     if (!watch.belongsToCluster(volume)) {
                         throw VolumeResources.notFound(name);
                     }
+                    watch.checkHasNoFormer(volume);
                     checkIsUnclaimed(volume);
                     // The data first: if the name were free before, a new volume could adopt the data and lose it.
                     VolumeResources.home(volume)

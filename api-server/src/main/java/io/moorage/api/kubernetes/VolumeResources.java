@@ -376,7 +376,8 @@ final class VolumeResources {
                 Instant.ofEpochMilli(createdAt(volume)),
                 volume.getMetadata().getResourceVersion(),
                 UnreadableResources.listedSpec(volume),
-                volume.getStatus() != null && volume.getStatus().keyGeneration() != null);
+                volume.getStatus() != null && volume.getStatus().keyGeneration() != null,
+                volume.getMetadata().getUid());
     }
 
     static boolean sameObject(Volume one, Volume other) {

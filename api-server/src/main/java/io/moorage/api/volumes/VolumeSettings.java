@@ -3,6 +3,7 @@ package io.moorage.api.volumes;
 import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.crds.VolumeSpec;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -21,9 +22,10 @@ public interface VolumeSettings {
      * @param resourceVersion changes with the spec
      * @param isEncrypted whether new data is encrypted at rest. The spec cannot tell: encrypting takes time, and a clone's spec lacks the
      *     field
+     * @param uid tells the volume from earlier and later ones of the same name
      */
     record DescribedVolume(
-            String name, Instant created, String resourceVersion, VolumeSpec spec, boolean isEncrypted) {}
+            String name, Instant created, String resourceVersion, VolumeSpec spec, boolean isEncrypted, String uid) {}
 
     /** What a change waits for: until other requests see it, or until the storage nodes have applied it. */
     enum Effect {
@@ -32,6 +34,17 @@ public interface VolumeSettings {
     }
 
     Optional<DescribedVolume> find(String name);
+
+    /** Whether a volume was deleted, and another one has its name now. Neither blocks nor throws. */
+    boolean isReplaced(DescribedVolume volume);
+
+    /**
+     * Returns when {@link #find} no longer finds a volume of this name that was deleted through another server. Returns at once if
+     * Kubernetes cannot be asked.
+     *
+     * @throws io.moorage.client.MoorageException UNAVAILABLE if the deletion has not arrived within the wait
+     */
+    void awaitDeletionSeen(String name, Duration wait);
 
     default boolean isMountable(String name) {
         return find(name)
@@ -51,10 +64,12 @@ public interface VolumeSettings {
     /** All volumes but {@code system}, sorted by name. */
     List<DescribedVolume> described();
 
-    /** Whether the storage nodes hold files or versions that a new volume of this name would adopt. */
-    default boolean hasStoredEntries(String name) {
-        return false;
-    }
+    /**
+     * Whether the storage nodes hold files or versions that a new volume of this name would adopt.
+     *
+     * @throws io.moorage.client.MoorageException UNAVAILABLE if a group that may hold them does not answer
+     */
+    boolean hasStoredEntries(String name);
 
     /** Numbers of replicas that the cluster's groups have, in ascending order; empty while they are not known. */
     Set<Integer> replicationFactors();

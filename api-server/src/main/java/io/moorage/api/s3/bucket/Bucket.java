@@ -43,14 +43,16 @@ public final class Bucket {
 
     private final DescribedVolume volume;
     private final VolumeAccess volumes;
+    private final Predicate<DescribedVolume> isReplaced;
     private final CallOptions options;
     private final ApiConfig.S3 config;
     private final Supplier<List<ExpiryRule>> expiryRules;
     private final Supplier<Optional<BucketPolicy>> policy;
 
-    Bucket(DescribedVolume volume, VolumeAccess volumes, ApiConfig.S3 config) {
+    Bucket(DescribedVolume volume, VolumeAccess volumes, Predicate<DescribedVolume> isReplaced, ApiConfig.S3 config) {
         this.volume = volume;
         this.volumes = volumes;
+        this.isReplaced = isReplaced;
         this.options = CallOptions.DEFAULT;
         this.config = config;
         this.expiryRules =
@@ -64,6 +66,7 @@ public final class Bucket {
     private Bucket(Bucket original, CallOptions options) {
         this.volume = original.volume;
         this.volumes = original.volumes;
+        this.isReplaced = original.isReplaced;
         this.options = options;
         this.config = original.config;
         this.expiryRules = original.expiryRules;
@@ -114,11 +117,21 @@ public final class Bucket {
 
     /** Opens the volume. @throws S3Exception NoSuchBucket if it was deleted in the meantime */
     public VolumeStore store() {
+        VolumeStore store;
         try {
-            return volumes.store(name());
+            store = volumes.store(name());
         } catch (Problem e) {
-            throw new S3Exception(S3ErrorCode.NO_SUCH_BUCKET).with("BucketName", name());
+            throw missing();
         }
+        // The request was authorized by these settings, which say nothing about a later volume of the same name.
+        if (isReplaced.test(volume)) {
+            throw missing();
+        }
+        return store;
+    }
+
+    private S3Exception missing() {
+        return new S3Exception(S3ErrorCode.NO_SUCH_BUCKET).with("BucketName", name());
     }
 
     /** Finds the snapshot that a key or prefix leads into; see {@link SnapshotPath#resolve}. */

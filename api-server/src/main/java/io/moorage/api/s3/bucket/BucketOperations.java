@@ -1,6 +1,7 @@
 package io.moorage.api.s3.bucket;
 
 import io.moorage.admin.control.ControlPlane;
+import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.s3.bucket.BucketDocuments.CreateBucket;
@@ -78,6 +79,7 @@ public final class BucketOperations {
         byte[] body = exchange.document(MAX_DOCUMENT_BYTES);
         CreateBucket request =
                 body.length == 0 ? CreateBucket.DEFAULT : BucketDocuments.createBucket(new ByteArrayInputStream(body));
+        settings.awaitDeletionSeen(name, ControlPlane.DEFAULT_WAIT);
         String owner = authorization.checkCreate(exchange, name);
         int replicas = replicas(request.location());
         boolean lock = exchange.isTrue("x-amz-bucket-object-lock-enabled");

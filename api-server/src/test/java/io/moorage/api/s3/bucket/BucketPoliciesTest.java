@@ -49,7 +49,7 @@ class BucketPoliciesTest {
                 VolumeSettings.class.getClassLoader(),
                 new Class<?>[] {VolumeSettings.class},
                 (self, method, args) -> method.getName().equals("find")
-                        ? Optional.of(new DescribedVolume("b", Instant.EPOCH, "1", spec, false))
+                        ? Optional.of(new DescribedVolume("b", Instant.EPOCH, "1", spec, false, "uid"))
                                 .filter(volume -> args[0].equals("b"))
                         : args[0].equals("gone"));
         return new BucketPolicies(new BucketRegistry(

@@ -1,0 +1,128 @@
+package io.moorage.api.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.moorage.api.volumes.VolumeSettings.DescribedVolume;
+import io.moorage.api.volumes.VolumeSettings.Effect;
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageClient;
+import io.moorage.client.VolumeStore;
+import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.Moorage;
+import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeSpecBuilder;
+import io.moorage.testkit.FreePorts;
+import io.moorage.testkit.MockKubernetes;
+import io.moorage.testkit.OneNodeCluster;
+import io.moorage.testkit.TestFiles;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What an API server remembers of a deleted volume, or fails to learn of it, never decides about a new one of its name. */
+@NullMarked
+class RecreatedVolumeTest {
+    private static final String NAME = "site";
+    private static final String PATH = "/apis/moorage.io/v1beta1/namespaces/test/volumes/" + NAME;
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
+
+    @RegisterExtension
+    static final OneNodeCluster CLUSTER = new OneNodeCluster();
+
+    private final MockKubernetes mock = new MockKubernetes();
+    private final KubernetesConnection kubernetes = connect(mock);
+    private final ClusterWatch watch = new ClusterWatch(kubernetes, () -> {});
+    private final KubernetesVolumes volumes = volumesOn(CLUSTER.client());
+
+    private static KubernetesConnection connect(MockKubernetes mock) {
+        try (KubernetesClient plain = mock.client()) {
+            return new KubernetesConnection(
+                    Moorage.clientBuilder().withConfig(plain.getConfiguration()).build(), "test", "main");
+        }
+    }
+
+    private KubernetesVolumes volumesOn(MoorageClient nodes) {
+        return new KubernetesVolumes(kubernetes, watch, new LiveCluster(nodes), new KubernetesErrors());
+    }
+
+    @BeforeEach
+    void start() {
+        watch.start(PATIENCE);
+    }
+
+    @AfterEach
+    void stop() {
+        watch.close();
+        kubernetes.client().close();
+        mock.close();
+    }
+
+    @Test
+    void entriesThatWereWrittenJustNowAreFound() throws IOException {
+        VolumeStore stored = CLUSTER.volume("filled");
+        assertThat(volumes.hasStoredEntries("filled")).isFalse();
+        TestFiles.put(stored, "public", new byte[1], CallOptions.DEFAULT);
+        assertThat(volumes.hasStoredEntries("filled")).isTrue();
+    }
+
+    @Test
+    void silentNodesAreNotTakenForEmptyOnes() {
+        try (MoorageClient silent = new MoorageClient(List.of("127.0.0.1:" + FreePorts.one()), 1)) {
+            assertThatThrownBy(() -> volumesOn(silent).hasStoredEntries(NAME)).hasMessageContaining("is not known");
+            assertThatThrownBy(() -> volumesOn(silent).hasDeletedData(NAME)).hasMessageContaining("is not known");
+        }
+    }
+
+    @Test
+    void settingsOfTheDeletedVolumeOpenNoLaterOne() {
+        DescribedVolume former = createAndAwait();
+        assertThat(volumes.isReplaced(former)).isFalse();
+        kubernetes.resource(Volume.class, NAME).delete();
+        DescribedVolume present = createAndAwait();
+        assertThat(volumes.isReplaced(former)).isTrue();
+        assertThat(volumes.isReplaced(present)).isFalse();
+    }
+
+    @Test
+    void serverThatStillHasTheDeletedVolumeChangesNoLaterOne() {
+        createAndAwait();
+        watch.close();
+        kubernetes.resource(Volume.class, NAME).delete();
+        create();
+        assertThatThrownBy(() -> volumes.update(NAME, spec -> VolumeSpecBuilder.builder(spec).policy("{}").build(), Effect.ON_API_SERVERS))
+                .hasMessageContaining("still has its settings");
+        assertThatThrownBy(() -> volumes.delete(NAME, true, Duration.ZERO)).hasMessageContaining("still has its settings");
+        assertThat(kubernetes.resource(Volume.class, NAME).get().getSpec().policy()).isNull();
+    }
+
+    @Test
+    void creationDoesNotTakeTheDeletedVolumeForAnExistingOne() {
+        createAndAwait();
+        volumes.awaitDeletionSeen(NAME, Duration.ZERO);
+        mock.server().expect().get().withPath(PATH).andReturn(404, "").once();
+        assertThatThrownBy(() -> volumes.awaitDeletionSeen(NAME, Duration.ZERO)).hasMessageContaining("still has its settings");
+    }
+
+    private Volume create() {
+        Volume volume = new Volume();
+        volume.setMetadata(new ObjectMetaBuilder().withName(NAME).withNamespace("test").build());
+        volume.setSpec(VolumeSpecBuilder.builder().clusterRef(new Reference("main")).build());
+        return kubernetes.client().resource(volume).create();
+    }
+
+    private DescribedVolume createAndAwait() {
+        Volume created = create();
+        await().atMost(PATIENCE)
+                .until(() -> watch.volume(NAME).filter(seen -> VolumeResources.sameObject(seen, created)).isPresent());
+        return volumes.find(NAME).orElseThrow();
+    }
+}
