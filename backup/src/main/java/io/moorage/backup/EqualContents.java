@@ -60,7 +60,9 @@ final class EqualContents {
 
     /** Takes the number of pieces that a comparison has found equal so far, and notes the section that ends there. For any thread. */
     void notePieces(TreeNode saved, Entry entry, int pieces) throws IOException {
-        if (!isDryRun && pieces % SECTION_PIECES == 0 && pieces < saved.content().size()) {
+        if (!isDryRun
+                && pieces % SECTION_PIECES == 0
+                && pieces < saved.content().size()) {
             long pieceBytes = VolumeBackup.pieceBytes(saved.size());
             int first = pieces - SECTION_PIECES;
             log.add(

@@ -239,7 +239,8 @@ public final class InPlaceRestore implements VolumeCopy {
             KeyedNode saved, Optional<Entry> former, Optional<Entry> now, boolean isListed, long knownBytes, Pace pace)
             throws IOException {
         // An attempt that has left parts has read the listed file already, and has begun to replace it.
-        boolean isLost = isListed && (writer.longFiles().hasParts(saved.key()) || !readCheck.isReadable(saved.key(), asOfBase, pace));
+        boolean isLost = isListed
+                && (writer.longFiles().hasParts(saved.key()) || !readCheck.isReadable(saved.key(), asOfBase, pace));
         Outcome change = former.isEmpty() ? Outcome.ADDED : Outcome.OVERWRITTEN;
         boolean hasLease = former.filter(entry -> entry.getLeaseId() != 0).isPresent();
         Likeness likeness = hasLease || isLost || former.isEmpty()
@@ -361,7 +362,8 @@ public final class InPlaceRestore implements VolumeCopy {
     }
 
     /** Hashes a file of the volume in the pieces that a backup cuts, and compares with the ids of the blobs. Downloads nothing. */
-    private boolean hasContent(TreeNode node, Entry listed, long knownBytes, CallOptions state, Pace pace) throws IOException {
+    private boolean hasContent(TreeNode node, Entry listed, long knownBytes, CallOptions state, Pace pace)
+            throws IOException {
         String key = listed.getKey();
         long pieceBytes = VolumeBackup.pieceBytes(node.size());
         if (node.target().isEmpty() && node.content().size() != (node.size() + pieceBytes - 1) / pieceBytes) {
@@ -381,7 +383,10 @@ public final class InPlaceRestore implements VolumeCopy {
                 long length = Math.min(pieceBytes, node.size() - offset);
                 pace.take(length);
                 reader.transferTo(offset, length, new DigestOutputStream(OutputStream.nullOutputStream(), hash));
-                if (!BaseEncoding.base16().lowerCase().encode(hash.digest()).equals(node.content().get(piece))) {
+                if (!BaseEncoding.base16()
+                        .lowerCase()
+                        .encode(hash.digest())
+                        .equals(node.content().get(piece))) {
                     return false;
                 }
                 offset += length;

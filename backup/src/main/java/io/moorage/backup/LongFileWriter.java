@@ -93,7 +93,8 @@ final class LongFileWriter {
         return put(store, file, EntryWriter.content(repository, node), node.size(), pace, onDone);
     }
 
-    private Entry put(VolumeStore target, PutOptions options, InputStream content, long size, Pace pace, LongConsumer onDone)
+    private Entry put(
+            VolumeStore target, PutOptions options, InputStream content, long size, Pace pace, LongConsumer onDone)
             throws IOException {
         long startNanos = System.nanoTime();
         PacedBody body = new PacedBody(content, size, pace, onDone, System::nanoTime);
@@ -243,8 +244,8 @@ final class LongFileWriter {
         private PutOptions nextOptions(long length) {
             boolean isSparse = file.posix().getMode() != 0;
             long extents = isSparse ? countExtents() : 0;
-            boolean hasHoles =
-                    isSparse && PartLengths.hasRoomForHoles(node.size(), extents, length, node.size() - offset - length);
+            boolean hasHoles = isSparse
+                    && PartLengths.hasRoomForHoles(node.size(), extents, length, node.size() - offset - length);
             return new PutOptions(
                     nextKey(),
                     file.contentType(),

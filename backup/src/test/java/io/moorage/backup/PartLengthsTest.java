@@ -13,7 +13,8 @@ class PartLengthsTest {
     private static final long MIB = 1 << 20;
 
     @ParameterizedTest
-    @CsvSource({"1, 1, 15", "100, 2, 15", "1000, 2, 52", "4096, 25, 17", "5120, 1, 528", "5120, 50, 15", "5120, 2000, 1"})
+    @CsvSource({"1, 1, 15", "100, 2, 15", "1000, 2, 52", "4096, 25, 17", "5120, 1, 528", "5120, 50, 15", "5120, 2000, 1"
+    })
     void partsTakeLittleTimeAndFitTheLimitsOfAFileWithManyHoles(long gib, long mibPerSecond, long maxSeconds) {
         PartLengths lengths = new PartLengths();
         long size = gib << 30;

@@ -7,31 +7,31 @@ import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.Repository.Access;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.client.CallOptions;
+import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.objectstore.TargetLocation;
-import io.moorage.client.PutOptions;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.Pace;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.PosixFields;
+import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.VolumeSpec;
-import io.moorage.testkit.TestTree;
-import java.io.ByteArrayInputStream;
-import java.util.Arrays;
-import io.moorage.protocol.v1.Entry;
-import io.moorage.protocol.v1.Precondition;
 import io.moorage.testkit.OneNodeCluster;
 import io.moorage.testkit.TestFiles;
+import io.moorage.testkit.TestTree;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -175,7 +175,8 @@ class ResumedCopyTest {
         finishBackup();
         VolumeStore restored = CLUSTER.newVolume();
         try (Repository repository = open(Access.READ)) {
-            VolumeRestore restore = new VolumeRestore(repository, repository.backups().get(0));
+            VolumeRestore restore =
+                    new VolumeRestore(repository, repository.backups().get(0));
             stop(restore.begin(restored, ""), 12 * MIB);
             assertThat(restored.stat("long", CALL)).isEmpty();
             try (VolumeCopy next = restore.begin(restored, "")) {
@@ -216,7 +217,11 @@ class ResumedCopyTest {
         try (Repository repository = open(Access.READ)) {
             stop(restoreInPlace(repository), 12 * MIB);
             assertThat(partsIn(volume)).hasSize(1);
-            new InPlaceRestore(repository, repository.backups().get(1), volume, new InPlaceRestore.Options("", false, false, pin()))
+            new InPlaceRestore(
+                            repository,
+                            repository.backups().get(1),
+                            volume,
+                            new InPlaceRestore.Options("", false, false, pin()))
                     .run();
         }
         assertHasFiles(volume);
@@ -228,12 +233,14 @@ class ResumedCopyTest {
         put("long", 13 * MIB);
         finishBackup();
         TestFiles.put(volume, "long", new byte[12 * MIB], CALL);
-        VolumeSpec.Builder spec = volume.replication().read().getSpec().toBuilder().setQuotaBytes(14L * MIB);
+        VolumeSpec.Builder spec =
+                volume.replication().read().getSpec().toBuilder().setQuotaBytes(14L * MIB);
         CLUSTER.client()
                 .calls()
                 .submit(
                         volume.volume(),
-                        Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setSpec(spec)),
+                        Command.newBuilder()
+                                .setUpdateVolume(UpdateVolume.newBuilder().setSpec(spec)),
                         CALL);
         try (Repository repository = open(Access.READ)) {
             finish(restoreInPlace(repository));
@@ -252,11 +259,15 @@ class ResumedCopyTest {
         }
         try (Repository repository = open(Access.READ)) {
             StoredBackup backup = repository.backups().get(0);
-            try (InPlaceRestore stopped = new InPlaceRestore(repository, backup, volume, new InPlaceRestore.Options("", true, false, pin()))) {
-                assertThat(stopped.step(stopAfter(Long.MAX_VALUE))).as("deletions follow").isTrue();
+            try (InPlaceRestore stopped = new InPlaceRestore(
+                    repository, backup, volume, new InPlaceRestore.Options("", true, false, pin()))) {
+                assertThat(stopped.step(stopAfter(Long.MAX_VALUE)))
+                        .as("deletions follow")
+                        .isTrue();
             }
             assertThat(pacedBytes).hasValue(20_000);
-            InPlaceRestore next = new InPlaceRestore(repository, backup, volume, new InPlaceRestore.Options("", true, false, pin()));
+            InPlaceRestore next =
+                    new InPlaceRestore(repository, backup, volume, new InPlaceRestore.Options("", true, false, pin()));
             finish(next);
             assertThat(next.report().unread()).isEqualTo(20);
         }
@@ -269,24 +280,39 @@ class ResumedCopyTest {
         byte[] content = new byte[20 * MIB];
         content[0] = 1;
         content[19 * MIB] = 1;
-        List<MetadataItem> items = List.of(MetadataItem.newBuilder().setName("a").setValue("b").build());
+        List<MetadataItem> items =
+                List.of(MetadataItem.newBuilder().setName("a").setValue("b").build());
         PutOptions options = new PutOptions(
-                        "sparse", "text/plain", items, Precondition.getDefaultInstance(), List::of, () -> items,
+                        "sparse",
+                        "text/plain",
+                        items,
+                        Precondition.getDefaultInstance(),
+                        List::of,
+                        () -> items,
                         ObjectLock.newBuilder().setLegalHold(true).build())
-                .withPosix(PosixFields.newBuilder().setMode(FileModes.REGULAR | 0600).build());
-        Entry saved = volume.put(options, new ByteArrayInputStream(content), content.length, CALL).getEntry();
+                .withPosix(PosixFields.newBuilder()
+                        .setMode(FileModes.REGULAR | 0600)
+                        .build());
+        Entry saved = volume.put(options, new ByteArrayInputStream(content), content.length, CALL)
+                .getEntry();
         files.put("sparse", content);
         finishBackup();
         VolumeStore restored = CLUSTER.newVolume();
         try (Repository repository = open(Access.READ)) {
-            VolumeRestore restore = new VolumeRestore(repository, repository.backups().get(0));
+            VolumeRestore restore =
+                    new VolumeRestore(repository, repository.backups().get(0));
             stop(restore.begin(restored, ""), 12 * MIB);
             finish(restore.begin(restored, ""));
         }
         assertHasFiles(restored);
         assertThat(TestTree.allocatedBytes(restored, "sparse")).isEqualTo(MIB);
         Entry entry = restored.stat("sparse", CALL).orElseThrow();
-        assertThat(List.of(entry.getContentType(), entry.getMetadataList(), entry.getAttributesList(), entry.getLock(), entry.getPosix()))
+        assertThat(List.of(
+                        entry.getContentType(),
+                        entry.getMetadataList(),
+                        entry.getAttributesList(),
+                        entry.getLock(),
+                        entry.getPosix()))
                 .containsExactly("text/plain", items, items, saved.getLock(), saved.getPosix());
     }
 
@@ -296,7 +322,10 @@ class ResumedCopyTest {
         finishBackup();
         byte[] content = files.get("file");
         try (Repository repository = open(Access.READ)) {
-            TreeNode node = TreeReader.of(repository, repository.backups().get(0), "", damaged -> {}).peek().orElseThrow().node();
+            TreeNode node = TreeReader.of(repository, repository.backups().get(0), "", damaged -> {})
+                    .peek()
+                    .orElseThrow()
+                    .node();
             for (int offset : List.of(0, 1, MIB, MIB + 7, content.length)) {
                 assertThat(EntryWriter.content(repository, node, offset).readAllBytes())
                         .isEqualTo(Arrays.copyOfRange(content, offset, content.length));
@@ -317,7 +346,9 @@ class ResumedCopyTest {
     }
 
     private static List<Entry> partsIn(VolumeStore store) {
-        return store.hidden().list(StoreLimits.RESTORED_PARTS, "", "", 100, CALL).getEntriesList();
+        return store.hidden()
+                .list(StoreLimits.RESTORED_PARTS, "", "", 100, CALL)
+                .getEntriesList();
     }
 
     private InPlaceRestore restoreInPlace(Repository repository) {

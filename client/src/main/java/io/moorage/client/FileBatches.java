@@ -114,7 +114,8 @@ public final class FileBatches {
                         commands,
                         call,
                         index -> firstStep.applyAsInt(inline.get(index)),
-                        (result, index) -> onStored.accept(inline.get(index), result.getChange().getEntry()),
+                        (result, index) -> onStored.accept(
+                                inline.get(index), result.getChange().getEntry()),
                         (failure, index) -> {
                             SmallFile file = inline.get(index);
                             if (failure.code() == ErrorCode.ERROR_CODE_DISK_FULL) {
@@ -131,7 +132,14 @@ public final class FileBatches {
         for (Map.Entry<SmallFile, Integer> step : single) {
             SmallFile file = step.getKey();
             try {
-                onStored.accept(file, store.put(file.options, file.content.newInput(), file.content.size(), call.atStep(step.getValue())).getEntry());
+                onStored.accept(
+                        file,
+                        store.put(
+                                        file.options,
+                                        file.content.newInput(),
+                                        file.content.size(),
+                                        call.atStep(step.getValue()))
+                                .getEntry());
             } catch (MoorageException e) {
                 onFailure.accept(file, e);
             }

@@ -251,7 +251,11 @@ final class ClusterWatch implements AutoCloseable {
             return;
         }
         if ((present == null || !VolumeResources.sameObject(present, seen))
-                && !await(() -> volume(name).filter(now -> VolumeResources.sameObject(now, seen)).isEmpty(), wait)) {
+                && !await(
+                        () -> volume(name)
+                                .filter(now -> VolumeResources.sameObject(now, seen))
+                                .isEmpty(),
+                        wait)) {
             throw behind(name);
         }
     }

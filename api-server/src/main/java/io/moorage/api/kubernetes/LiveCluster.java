@@ -202,7 +202,8 @@ final class LiveCluster {
     }
 
     private static MoorageException unknownName(String name, String why) {
-        return unavailable("it is not known whether a deleted volume '" + name + "' has left data, because " + why + "; retry");
+        return unavailable(
+                "it is not known whether a deleted volume '" + name + "' has left data, because " + why + "; retry");
     }
 
     /** Returns the settings of the stored volume of this name, if it has entries and its group answers. */

@@ -98,10 +98,15 @@ class RecreatedVolumeTest {
         watch.close();
         kubernetes.resource(Volume.class, NAME).delete();
         create();
-        assertThatThrownBy(() -> volumes.update(NAME, spec -> VolumeSpecBuilder.builder(spec).policy("{}").build(), Effect.ON_API_SERVERS))
+        assertThatThrownBy(() -> volumes.update(
+                        NAME,
+                        spec -> VolumeSpecBuilder.builder(spec).policy("{}").build(),
+                        Effect.ON_API_SERVERS))
                 .hasMessageContaining("still has its settings");
-        assertThatThrownBy(() -> volumes.delete(NAME, true, Duration.ZERO)).hasMessageContaining("still has its settings");
-        assertThat(kubernetes.resource(Volume.class, NAME).get().getSpec().policy()).isNull();
+        assertThatThrownBy(() -> volumes.delete(NAME, true, Duration.ZERO))
+                .hasMessageContaining("still has its settings");
+        assertThat(kubernetes.resource(Volume.class, NAME).get().getSpec().policy())
+                .isNull();
     }
 
     @Test
@@ -109,20 +114,25 @@ class RecreatedVolumeTest {
         createAndAwait();
         volumes.awaitDeletionSeen(NAME, Duration.ZERO);
         mock.server().expect().get().withPath(PATH).andReturn(404, "").once();
-        assertThatThrownBy(() -> volumes.awaitDeletionSeen(NAME, Duration.ZERO)).hasMessageContaining("still has its settings");
+        assertThatThrownBy(() -> volumes.awaitDeletionSeen(NAME, Duration.ZERO))
+                .hasMessageContaining("still has its settings");
     }
 
     private Volume create() {
         Volume volume = new Volume();
-        volume.setMetadata(new ObjectMetaBuilder().withName(NAME).withNamespace("test").build());
-        volume.setSpec(VolumeSpecBuilder.builder().clusterRef(new Reference("main")).build());
+        volume.setMetadata(
+                new ObjectMetaBuilder().withName(NAME).withNamespace("test").build());
+        volume.setSpec(
+                VolumeSpecBuilder.builder().clusterRef(new Reference("main")).build());
         return kubernetes.client().resource(volume).create();
     }
 
     private DescribedVolume createAndAwait() {
         Volume created = create();
         await().atMost(PATIENCE)
-                .until(() -> watch.volume(NAME).filter(seen -> VolumeResources.sameObject(seen, created)).isPresent());
+                .until(() -> watch.volume(NAME)
+                        .filter(seen -> VolumeResources.sameObject(seen, created))
+                        .isPresent());
         return volumes.find(NAME).orElseThrow();
     }
 }

@@ -231,8 +231,8 @@ public final class Repository implements Closeable {
 
     /** Returns the length of a blob's content, without reading the blob. */
     public int lengthOf(String blob) throws RepositoryException {
-        BlobIndex.Location location =
-                index.find(blob).orElseThrow(() -> new RepositoryException("blob " + blob + " is missing in " + target));
+        BlobIndex.Location location = index.find(blob)
+                .orElseThrow(() -> new RepositoryException("blob " + blob + " is missing in " + target));
         return location.rawLength() == 0 ? location.length() - RepositoryKey.OVERHEAD : location.rawLength();
     }
 

@@ -124,7 +124,11 @@ public final class CommandBatches {
     }
 
     /** Makes one attempt of each command, and returns the indexes of those that succeeded. */
-    private BitSet attempt(GroupId group, List<Command> commands, List<ClientSession.Request> requests, ObjIntConsumer<Result> onSuccess) {
+    private BitSet attempt(
+            GroupId group,
+            List<Command> commands,
+            List<ClientSession.Request> requests,
+            ObjIntConsumer<Result> onSuccess) {
         List<Supplier<Answer>> answers = calls.attemptAll(
                 group,
                 IntStream.range(0, commands.size())

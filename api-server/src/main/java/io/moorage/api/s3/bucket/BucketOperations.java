@@ -1,7 +1,6 @@
 package io.moorage.api.s3.bucket;
 
 import io.moorage.admin.control.ControlPlane;
-import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.s3.bucket.BucketDocuments.CreateBucket;

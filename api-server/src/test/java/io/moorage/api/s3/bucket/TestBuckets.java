@@ -29,8 +29,10 @@ public final class TestBuckets {
                         VolumeSpecBuilder.builder()
                                 .s3(S3SettingsBuilder.builder().owner(owner).build())
                                 .build(),
-                        false, "uid"),
-                volumes, volume -> false,
+                        false,
+                        "uid"),
+                volumes,
+                volume -> false,
                 ApiConfig.S3.WITHOUT_PORT);
     }
 
