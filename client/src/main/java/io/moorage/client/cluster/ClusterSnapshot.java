@@ -9,6 +9,7 @@ import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.Volume;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -32,9 +34,17 @@ import java.util.stream.Stream;
  * replica for a moment. Immutable.
  */
 public final class ClusterSnapshot {
+    private static final int MAX_VOLUME_VIEWS = 32;
+
     private final List<NodeReport> nodes;
     private final Map<String, Duration> silentFor;
-    private final boolean namesHitVolumes;
+
+    /** The replicas that name the volumes whose files they have lost. */
+    private final List<ReplicaInfo> hitReplicas;
+
+    /** The results of {@link #forVolume}, by the indexes of the hit replicas that are complete in them. Most volumes share one result. */
+    private final Map<BitSet, ClusterSnapshot> volumeViews = new ConcurrentHashMap<>();
+
     private final Map<String, NodeReport> answering = new TreeMap<>();
     private final Map<GroupId, GroupId> successors = new HashMap<>();
     private final Map<GroupId, GroupSnapshot> groups = new TreeMap<>(Comparator.comparing(GroupId::toString));
@@ -48,9 +58,10 @@ public final class ClusterSnapshot {
     public ClusterSnapshot(List<NodeReport> nodes, Map<String, Duration> silentFor) {
         this.nodes = List.copyOf(nodes);
         this.silentFor = Map.copyOf(silentFor);
-        this.namesHitVolumes = nodes.stream()
+        this.hitReplicas = nodes.stream()
                 .flatMap(node -> node.replicas().stream())
-                .anyMatch(replica -> replica.getUnavailableOwnersCount() > 0);
+                .filter(replica -> replica.getUnavailableOwnersCount() > 0)
+                .toList();
         Map<GroupId, Map<String, ReplicaInfo>> replicas = new HashMap<>();
         for (NodeReport node : nodes) {
             node.info().ifPresent(info -> {
@@ -215,11 +226,19 @@ public final class ClusterSnapshot {
 
     /** Returns this snapshot as it concerns one volume: a replica that has lost only files of other volumes is complete in it. */
     public ClusterSnapshot forVolume(GroupId home, Volume volume) {
-        if (!namesHitVolumes) {
+        VolumeLosses losses = new VolumeLosses(current(home), volume);
+        BitSet complete = new BitSet();
+        for (int i = 0; i < hitReplicas.size(); i++) {
+            complete.set(i, losses.lacksOnlyOthers(hitReplicas.get(i)));
+        }
+        if (complete.isEmpty()) {
             return this;
         }
-        VolumeLosses losses = new VolumeLosses(current(home), volume);
-        return new ClusterSnapshot(nodes.stream().map(losses::withoutOthers).toList(), silentFor);
+        if (volumeViews.size() > MAX_VOLUME_VIEWS) {
+            volumeViews.clear();
+        }
+        return volumeViews.computeIfAbsent(
+                complete, key -> new ClusterSnapshot(nodes.stream().map(losses::withoutOthers).toList(), silentFor));
     }
 
     /** Returns the groups other than its home group that store extents of a volume, or of its lenders. */

@@ -44,12 +44,16 @@ record VolumeLosses(GroupId home, Volume volume) {
                 node.error());
     }
 
-    private ReplicaInfo withoutOthers(ReplicaInfo replica) {
-        boolean lacksOnlyOthers = replica.getState() == ReplicaState.REPLICA_STATE_CATCHING_UP
+    /** Whether a replica is incomplete only because it has lost files of other volumes. */
+    boolean lacksOnlyOthers(ReplicaInfo replica) {
+        return replica.getState() == ReplicaState.REPLICA_STATE_CATCHING_UP
                 && replica.getUnavailableOwnersCount() > 0
                 && replica.getUnavailableOwnersList().stream()
                         .noneMatch(id -> mayUse(GroupId.of(replica.getGroupId()), id));
-        return lacksOnlyOthers
+    }
+
+    private ReplicaInfo withoutOthers(ReplicaInfo replica) {
+        return lacksOnlyOthers(replica)
                 ? replica.toBuilder()
                         .setState(ReplicaState.REPLICA_STATE_READY)
                         .clearReason()

@@ -214,9 +214,10 @@ record VolumeAssessment(
 
     /** How many members the group should have, by the cluster's status. */
     private static int desiredMembers(StorageCluster cluster, GroupVolumes group) {
+        String id = group.id().toString();
         return Optional.ofNullable(cluster.getStatus()).stream()
                 .flatMap(status -> status.groups().stream())
-                .filter(status -> status.id().equals(group.id().toString()) && status.replicas() != null)
+                .filter(status -> status.id().equals(id) && status.replicas() != null)
                 .findFirst()
                 .map(GroupStatus::replicas)
                 .orElse(group.members().size());

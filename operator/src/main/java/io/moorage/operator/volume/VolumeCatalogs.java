@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
@@ -30,12 +31,16 @@ public final class VolumeCatalogs implements AutoCloseable {
     private static final class CachedCatalog {
         private final ReentrantLock refreshing = new ReentrantLock();
         private volatile VolumeCatalog catalog;
-        private volatile Instant invalidatedAt = Instant.MIN;
+        private final AtomicLong invalidations = new AtomicLong();
+
+        /** The invalidations that preceded the query of the catalog. Written after it. */
+        private volatile long includedInvalidations;
 
         private boolean isFresh(Duration maxAge, Instant now) {
+            boolean isValid = includedInvalidations == invalidations.get();
             VolumeCatalog current = catalog;
             return current != null
-                    && current.queriedAt().isAfter(invalidatedAt)
+                    && isValid
                     && current.queriedAt().plus(maxAge).isAfter(now);
         }
     }
@@ -95,7 +100,9 @@ public final class VolumeCatalogs implements AutoCloseable {
         }
         try {
             if (!cached.isFresh(maxAge, clock.instant())) {
+                long invalidations = cached.invalidations.get();
                 cached.catalog = VolumeCatalog.query(operations(cluster), clock.instant(), executor);
+                cached.includedInvalidations = invalidations;
             }
             return true;
         } finally {
@@ -105,7 +112,7 @@ public final class VolumeCatalogs implements AutoCloseable {
 
     /** Makes the next reader query the storage nodes, because something changed that the catalog does not contain. */
     void invalidate(HasMetadata cluster) {
-        cached(cluster).invalidatedAt = clock.instant();
+        cached(cluster).invalidations.incrementAndGet();
     }
 
     /** Drops what is cached for a deleted cluster. */

@@ -138,7 +138,12 @@ public final class TestKubernetes implements AutoCloseable {
         return mock.writes();
     }
 
-    /** The last of them. */
+    /** Returns the number of all requests so far; only the mock server counts. */
+    public int requests() {
+        return mock.server().getRequestCount();
+    }
+
+    /** The last writes. */
     public List<String> lastWrites() {
         return mock.lastWrites();
     }

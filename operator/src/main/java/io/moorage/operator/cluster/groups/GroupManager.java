@@ -47,11 +47,12 @@ public final class GroupManager {
 
     private final GroupTasks tasks;
     private final EventRecorder events;
-    private final StepDelays delays = new StepDelays(System::nanoTime);
+    private final StepDelays delays;
     private final Map<String, Long> lastReliefByUid = new ConcurrentHashMap<>();
 
     public GroupManager(GroupTasks tasks, EventRecorder events) {
         this.tasks = tasks;
+        this.delays = new StepDelays(tasks::nanoTime);
         this.events = events;
     }
 
@@ -171,7 +172,7 @@ public final class GroupManager {
         if (moves.isEmpty() && isReliefDue(cluster)) {
             moves = planner.relieveBusiestLeader();
             if (!moves.isEmpty()) {
-                lastReliefByUid.put(cluster.getMetadata().getUid(), System.nanoTime());
+                lastReliefByUid.put(cluster.getMetadata().getUid(), tasks.nanoTime());
             }
         }
         return moves;
@@ -179,7 +180,7 @@ public final class GroupManager {
 
     /** Whether 10 minutes have passed since the last relief, or since the first round after a start of the operator. */
     private boolean isReliefDue(StorageCluster cluster) {
-        long now = System.nanoTime();
+        long now = tasks.nanoTime();
         return now - lastReliefByUid.computeIfAbsent(cluster.getMetadata().getUid(), uid -> now)
                 > RELIEF_INTERVAL.toNanos();
     }

@@ -1,5 +1,6 @@
 package io.moorage.operator.cluster.groups;
 
+import com.google.common.annotations.VisibleForTesting;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.GroupId;
@@ -12,6 +13,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,12 +32,12 @@ public final class GroupTasks implements AutoCloseable {
     private static final long FIRST_BACK_OFF = TimeUnit.SECONDS.toNanos(1);
     private static final long MAX_BACK_OFF = TimeUnit.SECONDS.toNanos(30);
 
-    private static final class TaskState {
+    private final class TaskState {
         /** Description of the running task; null if there is none. */
         String running;
 
         int failures;
-        long notBefore = System.nanoTime();
+        long notBefore = nanoTime.getAsLong();
     }
 
     /** Guarded by itself. */
@@ -43,6 +45,21 @@ public final class GroupTasks implements AutoCloseable {
 
     private final ThreadPoolExecutor executor = pool("groups", THREADS);
     private final ThreadPoolExecutor slowExecutor = pool("joining", SLOW_THREADS);
+
+    private final LongSupplier nanoTime;
+
+    public GroupTasks() {
+        this(System::nanoTime);
+    }
+
+    /** @param nanoTime measures the back-off, and the delays of {@link GroupManager} */
+    public GroupTasks(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
+
+    long nanoTime() {
+        return nanoTime.getAsLong();
+    }
 
     private static ThreadPoolExecutor pool(String name, int threads) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
@@ -79,7 +96,7 @@ public final class GroupTasks implements AutoCloseable {
     private boolean start(Executor on, Object subject, String description, Runnable task, Runnable onEnd) {
         synchronized (states) {
             TaskState state = states.computeIfAbsent(subject, id -> new TaskState());
-            if (state.running != null || System.nanoTime() - state.notBefore < 0) {
+            if (state.running != null || nanoTime.getAsLong() - state.notBefore < 0) {
                 return false;
             }
             state.running = description;
@@ -114,7 +131,15 @@ public final class GroupTasks implements AutoCloseable {
             state.running = null;
             state.failures = succeeded ? 0 : state.failures + 1;
             long backOff = Math.min(MAX_BACK_OFF, FIRST_BACK_OFF << Math.min(state.failures, 10));
-            state.notBefore = System.nanoTime() + (succeeded ? 0 : backOff);
+            state.notBefore = nanoTime.getAsLong() + (succeeded ? 0 : backOff);
+        }
+    }
+
+    /** Whether no task is queued or running. */
+    @VisibleForTesting
+    public boolean isIdle() {
+        synchronized (states) {
+            return states.values().stream().allMatch(state -> state.running == null);
         }
     }
 
