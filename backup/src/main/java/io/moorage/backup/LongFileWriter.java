@@ -14,6 +14,7 @@ import io.moorage.client.VolumeStore;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.Pace;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
@@ -193,9 +194,9 @@ final class LongFileWriter {
             }
         }
 
-        /** In a mountable volume, joining parts would change the times of the directory, and would refuse a key that is no path. */
+        /** In a mountable volume of an earlier store format, joining parts would change the times of the directory, and would refuse a key that is no path. */
         private boolean canJoin() {
-            return !volume.getSpec().getMountable();
+            return !volume.getSpec().getMountable() || store.versions().storeFormat() >= StoreFormat.REPRODUCING_COMPOSE;
         }
 
         private long freeBytes() {

@@ -3,6 +3,7 @@ package io.moorage.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.Repository.Access;
 import io.moorage.backup.repository.StoredBackup;
@@ -314,6 +315,29 @@ class ResumedCopyTest {
                         entry.getLock(),
                         entry.getPosix()))
                 .containsExactly("text/plain", items, items, saved.getLock(), saved.getPosix());
+    }
+
+    @Test
+    void restoreContinuesWithinALongFileOfAMountableVolume() throws Exception {
+        TestTree tree = new TestTree(CLUSTER.client(), volume).withSamples();
+        put("a/long", 21 * MIB);
+        tree.link("a/long", "a/other-name");
+        put("b/long", 13 * MIB);
+        VolumeStore restored = CLUSTER.newVolume();
+        new TestTree(CLUSTER.client(), restored);
+        try (Repository repository = open(Access.APPEND)) {
+            StoredBackup stored =
+                    new VolumeBackup(volume, repository, pin(), 1e9).run(Instant.now(), "main", "kind: Volume\n", List.of());
+            VolumeRestore restore = new VolumeRestore(repository, stored);
+            stop(restore.begin(restored, ""), 20 * MIB);
+            assertThat(partsIn(restored)).isNotEmpty();
+            finish(restore.begin(restored, ""));
+        }
+        assertThat(partsIn(restored)).isEmpty();
+        assertThat(TestTree.describe(restored)).isEqualTo(TestTree.describe(volume));
+        assertThat(TestFiles.get(restored, "a/other-name", CALL)).isEqualTo(files.get("a/long"));
+        assertThat(VolumeCheck.run(CLUSTER.client(), restored.volume(), false).faults())
+                .isEmpty();
     }
 
     @Test

@@ -95,6 +95,9 @@ public final class StoreFormat {
     /** A page of a recursive delete continues after the previous one. */
     public static final int DELETE_CURSOR = 17;
 
+    /** Joining parts can reproduce a file of a backup in a mountable volume, as a put can. */
+    public static final int REPRODUCING_COMPOSE = 17;
+
     /** The newest format that this build supports. */
     public static final int NEWEST = 17;
 

@@ -100,7 +100,9 @@ final class FileTree {
         boolean reproduces = command.getFence() != 0
                 || command.getPut().getPrecondition().getReproduces()
                 || command.getDelete().getPrecondition().getReproduces()
-                || command.getMakeDirectory().getPrecondition().getReproduces();
+                || command.getMakeDirectory().getPrecondition().getReproduces()
+                || context.format() >= StoreFormat.REPRODUCING_COMPOSE
+                        && command.getCompose().getPrecondition().getReproduces();
         writer = switch (command.getOperationCase()) {
             case MOUNT -> Writer.MOUNT;
             case RESTORE_STATE, CONTINUE_RESTORE -> Writer.RESTORE;
