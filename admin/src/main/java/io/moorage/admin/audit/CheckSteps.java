@@ -56,7 +56,7 @@ final class CheckSteps {
     private static final int MAX_RETRIES = 10;
     private static final int MAX_NAMED = 100;
 
-    /** The audit of a volume, or of one that it borrows from. @param coldStore empty for the data groups */
+    /** The audit of a volume, or of one that it borrows from. The cold store is empty for the data groups. */
     private record Audit(Volume owner, ByteString coldStore) {
         long weight() {
             return owner.getUsage().getExtents() + 1;

@@ -131,7 +131,7 @@ final class ExtentRepair implements DownloadPool.Queue {
         if (isStored && present == replica.share().get()) {
             missing.remove(download.extent());
             repaired.incrementAndGet();
-        } else if (!isStored) {
+        } else if (extent != null && !isStored) {
             missing.failed(extent, isHeldInAdvance(extent));
         }
     }
