@@ -16,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
 public final class RequestQueue {
     private RequestQueue() {}
 
-    /** Returns the series of one queue. @param waitsFor the value of the label {@code waits_for} */
+    /** Returns the series of one queue, with this value of the label {@code waits_for}. */
     public static MeterBinder gauge(String waitsFor, LongSupplier length) {
         return registry -> Gauge.builder("moorage.api.requests.queued", length::getAsLong)
                 .description(

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps a replica's extents consistent with its state. Extents that the state refers to and that are missing or corrupt are
  * downloaded from other members ({@link ExtentRepair}); extents without a reference are freed after a grace
- * ({@link ExtentReaper}). Both follow the log entries as they are applied, and an {@link ExtentAudit} finds what they have missed.
+ * ({@link ExtentReaper}). Both follow the log entries as they are applied, and an {@link ReplicaAudit} finds what they have missed.
  *
  * <p>In a striped group the replica stores one shard of each extent, see {@link Share}. {@link MissingExtents} then has the keys of extents,
  * and the extent store and the reaper have those of shards.
@@ -67,7 +67,7 @@ final class ExtentReconciler {
     private final DamagedExtents damaged;
     private final ReplicaParts parts;
     private final ExtentRepair repair;
-    private final ExtentAudit audit;
+    private final ReplicaAudit audit;
 
     private StoredShares extents;
     private ExtentReaper reaper;
@@ -115,7 +115,7 @@ final class ExtentReconciler {
         this.nanoTime = nanoTime;
         this.parts = new ReplicaParts(group, resources, () -> share, () -> extents, members, store, readNow, isWorking);
         this.repair = new ExtentRepair(parts, missing, damaged);
-        this.audit = new ExtentAudit(parts, missing, repair, () -> reaper);
+        this.audit = new ReplicaAudit(parts, missing, repair, () -> reaper);
     }
 
     /** @param listener learns that an audit could not read the state */

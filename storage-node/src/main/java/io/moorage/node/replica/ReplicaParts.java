@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The parts of a replica that {@link ExtentAudit} and {@link ExtentRepair} work on. Each supplier gives the present one.
+ * The parts of a replica that {@link ReplicaAudit} and {@link ExtentRepair} work on. Each supplier gives the present one.
  *
  * @param members the group's other members
  * @param isWorking false when the replica is closed or has failed: background work then ends

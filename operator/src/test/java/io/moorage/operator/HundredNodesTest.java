@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.moorage.crds.Moorage;
-import io.moorage.operator.testing.SimulatedCluster;
-import io.moorage.operator.testing.SimulatedCluster.Cost;
+import io.moorage.operator.testing.SimulatedOperator;
+import io.moorage.operator.testing.SimulatedOperator.Cost;
 import io.moorage.operator.testing.TestKubernetes;
 import java.time.Duration;
 import java.util.Random;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Counts what the reconcilers of a cluster and of its volumes do, with 10 and with 100 nodes. Each node has ten volumes. */
 @NullMarked
-class LargeClusterTest {
+class HundredNodesTest {
     private static final int VOLUMES_PER_NODE = 10;
     private static final Duration ROUND = Duration.ofSeconds(31);
 
@@ -41,7 +41,7 @@ class LargeClusterTest {
 
     private static Costs live(int nodes) throws Exception {
         Random random = new Random(69);
-        try (SimulatedCluster cluster = new SimulatedCluster(nodes, nodes * VOLUMES_PER_NODE, random)) {
+        try (SimulatedOperator cluster = new SimulatedOperator(nodes, nodes * VOLUMES_PER_NODE, random)) {
             Cost idle = steadyRound(cluster, nodes);
             assertThat(cluster.condition(Moorage.DEGRADED)).isEqualTo("False Whole");
             assertThat(cluster.volumesWith(Moorage.DEGRADED)).isZero();
@@ -67,7 +67,7 @@ class LargeClusterTest {
     }
 
     /** Returns the cost of a round in which nothing has changed. */
-    private static Cost steadyRound(SimulatedCluster cluster, int nodes) throws Exception {
+    private static Cost steadyRound(SimulatedOperator cluster, int nodes) throws Exception {
         cluster.round(ROUND);
         Cost cost = cluster.round(ROUND);
         assertThat(cost.statusWrites()).isZero();

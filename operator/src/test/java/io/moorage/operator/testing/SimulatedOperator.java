@@ -58,7 +58,7 @@ import org.jspecify.annotations.NullMarked;
  * and sets the clock. The statuses of Volumes stay in this object, because the mock server is slow with thousands of objects.
  */
 @NullMarked
-public final class SimulatedCluster implements AutoCloseable {
+public final class SimulatedOperator implements AutoCloseable {
     private static final String NAME = "main";
     private static final String IMAGE = "moorage:1";
     private static final int MAX_ROUNDS = 100;
@@ -99,7 +99,7 @@ public final class SimulatedCluster implements AutoCloseable {
     private long bytesOfCluster;
 
     /** Returns when the operator has created the groups. Each volume has data in its home group and in one other group. */
-    public SimulatedCluster(int nodeCount, int volumeCount, Random random) throws Exception {
+    public SimulatedOperator(int nodeCount, int volumeCount, Random random) throws Exception {
         nodes = new SimulatedNodes(NAME + "-node-", nodeCount);
         EventRecorder events = new EventRecorder(kubernetes.client(), clock);
         movers = new Movers(

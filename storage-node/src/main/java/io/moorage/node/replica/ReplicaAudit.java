@@ -29,8 +29,8 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 @SuppressWarnings("ReferenceEquality") // Each new state gets a new Share object, also if it is equal.
-final class ExtentAudit {
-    private static final Logger LOG = LoggerFactory.getLogger(ExtentAudit.class);
+final class ReplicaAudit {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaAudit.class);
 
     /** Records that an audit at full speed compares before the other replicas of the node get their turn. */
     private static final int PAGE = 2000;
@@ -57,7 +57,7 @@ final class ExtentAudit {
     /** Where the search for extents that did not fit into {@link #missing} continues. */
     private @Nullable ExtentKey refillAfter;
 
-    ExtentAudit(ReplicaParts replica, MissingExtents missing, ExtentRepair repair, Supplier<ExtentReaper> reaper) {
+    ReplicaAudit(ReplicaParts replica, MissingExtents missing, ExtentRepair repair, Supplier<ExtentReaper> reaper) {
         this.replica = replica;
         this.missing = missing;
         this.repair = repair;
