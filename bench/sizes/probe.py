@@ -4,6 +4,7 @@ import http.client
 import threading
 import time
 from types import TracebackType
+from typing import Self
 
 from comparison.request import HOST, TIMEOUT_SECONDS
 
@@ -25,7 +26,7 @@ class Probe:
         self._has_ended = threading.Event()
         self._threads = [threading.Thread(target=self._put, args=(i,)) for i in range(CONNECTIONS)]
 
-    def __enter__(self) -> "Probe":
+    def __enter__(self) -> Self:
         self._began = time.monotonic()
         for thread in self._threads:
             thread.start()

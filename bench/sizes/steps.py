@@ -137,7 +137,7 @@ class Steps:
         wait_until("the first extent is back", lambda: store.extent_bytes(disk) > 0)
         whole = 2 * PAGE_BYTES * self.files
         healed = {False: 0, True: 0}
-        probes = []
+        probes: list[Probe] = []
         while len(probes) < self.seconds / HEALING_TURN_SECONDS and store.extent_bytes(disk) < whole * 0.7:
             for is_busy in healed:
                 earlier = store.extent_bytes(disk)

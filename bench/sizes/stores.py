@@ -195,7 +195,7 @@ class Cluster(Store):
 
     def fill(self, first: int, end: int, then: signal.Signals) -> None:
         self.start()
-        tls = re.search(r'^tls:.*?^  directory: "?([^"\n]*)', (self.data / "config/local-api-0.yaml").read_text(), re.M | re.S)
+        tls = re.search(r'^tls:.*?^  directory: "?([^"\n]*)', (self.data / "config/local-api-0.yaml").read_text(), re.MULTILINE | re.DOTALL)
         assert tls
         nodes = ",".join(f"127.0.0.1:{self.port + 10 + node}" for node in range(3))
         command = (*self.generator, "-Xmx256m", *self.fill_arguments(first, end), "--nodes", nodes, "--tls", tls[1])

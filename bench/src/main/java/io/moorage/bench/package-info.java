@@ -4,7 +4,7 @@
  * <ul>
  *   <li>{@link io.moorage.bench.S3Load}: many large uploads at once
  *   <li>{@link io.moorage.bench.KvTurns}: keys over gRPC, beside etcd
- *   <li>{@link io.moorage.bench.ManyFiles}: fills a volume
+ *   <li>{@link io.moorage.bench.ManyFiles} and {@link io.moorage.bench.ManyExtents}: fill a volume
  *   <li>{@link io.moorage.bench.ApplyBenchmark}: the state machine alone, by JMH
  * </ul>
  */
