@@ -1,6 +1,10 @@
 package io.moorage.node.extent;
 
+import com.google.common.base.Throwables;
+import com.google.common.util.concurrent.MoreExecutors;
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.moorage.node.extent.ExtentIndex.Garbage;
+import io.moorage.protocol.DaemonThreads;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -9,6 +13,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -17,6 +22,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +45,14 @@ final class ExtentCompaction {
 
     /** Holes and headers that one run deals with, unless a single file has more. Bounds the memory for their places. */
     private static final int MAX_STEPS = 200_000;
+
+    /**
+     * A file system may wait for the disk to discard each hole, and each fragment of a deleted file: 1.7 ms on a virtual disk. So a run with
+     * much to do works on several files at a time.
+     */
+    private static final int PARALLEL_FILES = 8;
+
+    private static final int MANY_STEPS = 1000;
 
     /** A file that takes new extents is sealed early, so that it can get holes, if more than 1/16 of it is garbage. */
     private static final int WORTHWHILE_PART = 16;
@@ -59,7 +75,7 @@ final class ExtentCompaction {
     /** When a run first saw the present garbage of a file. */
     private final Map<SpaceUsage.FileId, Instant> garbageSince = new HashMap<>();
 
-    private boolean canPunchHoles = true;
+    private volatile boolean canPunchHoles = true;
     private long pausedUntilNanos = System.nanoTime();
     private int steps;
 
@@ -131,8 +147,33 @@ final class ExtentCompaction {
             // Otherwise a crash could bring back index entries of freed extents whose file is gone.
             index.flush();
         }
-        for (SpaceUsage.FileUsage file : files) {
-            store.deleteFile(file.volume(), file.file());
+        forEachFile(files, files.size() > 2, file -> store.deleteFile(file.volume(), file.file()));
+    }
+
+    private interface FileWork<T> {
+        void run(T file) throws IOException;
+    }
+
+    /** Works on all files, and then throws the failure of any. Returns only when no thread works any more. */
+    private static <T> void forEachFile(Collection<T> files, boolean isParallel, FileWork<T> work) throws IOException {
+        ExecutorService threads = isParallel
+                ? Executors.newFixedThreadPool(PARALLEL_FILES, DaemonThreads.named("freeing"))
+                : MoreExecutors.newDirectExecutorService();
+        AtomicReference<Exception> failure = new AtomicReference<>();
+        for (T file : files) {
+            threads.execute(() -> {
+                try {
+                    work.run(file);
+                } catch (IOException | RuntimeException e) {
+                    failure.set(e);
+                }
+            });
+        }
+        threads.shutdown();
+        Uninterruptibles.awaitTerminationUninterruptibly(threads);
+        if (failure.get() != null) {
+            Throwables.throwIfUnchecked(failure.get());
+            throw (IOException) failure.get();
         }
     }
 
@@ -152,13 +193,11 @@ final class ExtentCompaction {
             // Otherwise a crash could bring back index entries of freed extents whose data is gone.
             index.flush();
         }
-        for (Map.Entry<SpaceUsage.FileId, Holes> file : holes.entrySet()) {
-            try {
-                canPunchHoles = canPunchHoles && punch(file.getKey(), file.getValue());
-            } catch (IOException e) {
-                failure = e;
+        forEachFile(holes.entrySet(), steps > MANY_STEPS, file -> {
+            if (canPunchHoles && !punch(file.getKey(), file.getValue())) {
+                canPunchHoles = false;
             }
-        }
+        });
         if (failure != null) {
             throw failure;
         }

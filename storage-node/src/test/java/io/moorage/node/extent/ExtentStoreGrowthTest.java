@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -47,7 +48,7 @@ class ExtentStoreGrowthTest {
     private Path root;
     private Path directory;
     private ExtentStore store;
-    private int holes;
+    private final AtomicInteger holes = new AtomicInteger();
     private int copies;
     private ExtentRecovery.Limits limits = ExtentRecovery.Limits.DEFAULT;
 
@@ -71,7 +72,7 @@ class ExtentStoreGrowthTest {
 
             @Override
             public boolean punchHole(Path file, long offset, long length) throws IOException {
-                holes++;
+                holes.incrementAndGet();
                 try (RandomAccessFile raw = new RandomAccessFile(file.toFile(), "rw")) {
                     raw.seek(offset);
                     raw.write(new byte[(int) length]);
@@ -98,7 +99,7 @@ class ExtentStoreGrowthTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {50, 500})
+    @ValueSource(ints = {50, 2100})
     void eachFreedExtentCostsOneHoleOnce(int count) throws Exception {
         write(0, count);
         restart();
@@ -107,13 +108,13 @@ class ExtentStoreGrowthTest {
         }
         restart();
         store.reclaim(false);
-        assertThat(holes).isEqualTo(count / 2);
+        assertThat(holes).hasValue(count / 2);
 
         kill();
         assertThat(store.stats().garbageBytes()).isZero();
         store.free(key(0));
         store.reclaim(false);
-        assertThat(holes).isEqualTo(count / 2 + 1);
+        assertThat(holes).hasValue(count / 2 + 1);
         assertReadable(2, count, 2);
     }
 
@@ -136,7 +137,7 @@ class ExtentStoreGrowthTest {
         assertThat(store.notes().get(IndexNotes.inventoryKey())).isNull();
         assertThat(store.stats().liveBytes()).isEqualTo(28 * RECORD);
         store.reclaim(false);
-        assertThat(holes).isEqualTo(2);
+        assertThat(holes).hasValue(2);
         assertReadable(1, 29, 1);
         restart();
         assertThat(store.examined()).isZero();
