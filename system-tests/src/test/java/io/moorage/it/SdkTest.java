@@ -189,7 +189,7 @@ class SdkTest {
 
     @Test
     void aLargeDeletionTakesSeveralRequestsOfWhichEachMayLoseItsAnswer() throws IOException {
-        FilesClient other = direct.files(volume("parts"));
+        FilesClient other = direct.files(volume("large-tree"));
         for (int batch = 0; batch < 41; batch++) {
             other.putAll(IntStream.range(256 * batch, 256 * (batch + 1))
                     .mapToObj(i -> new FileBatch.Item("d/" + i, null, null, null, null, null))
@@ -201,7 +201,7 @@ class SdkTest {
             List<Boolean> wereFilesLeft = new CopyOnWriteArrayList<>();
             gateway.script(Fault.DROP_ANSWER, Fault.NONE, Fault.DROP_ANSWER);
             gateway.afterServer(() -> wereFilesLeft.add(other.listAll("d/").iterator().hasNext()));
-            assertThat(api.files("parts").deleteTree("d/")).isEqualTo(41 * 256);
+            assertThat(api.files("large-tree").deleteTree("d/")).isEqualTo(41 * 256);
             assertThat(wereFilesLeft).startsWith(true).endsWith(false);
         }
         assertThat(other.listAll("")).hasSize(1);

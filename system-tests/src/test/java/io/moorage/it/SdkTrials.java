@@ -45,6 +45,10 @@ final class SdkTrials {
     void read(Function<MoorageApi, ?> call) {
         Outcome truth = Outcome.of(() -> call.apply(direct.retryingFor(Duration.ZERO)));
         Outcome seen = Outcome.of(() -> call.apply(api));
+        if (truth.error instanceof ApiException.Unavailable && (seen.error == null || !claimsNothing(seen.error))) {
+            // The first call has met an election, as after a long pause of the JVM.
+            truth = Outcome.of(() -> call.apply(direct));
+        }
         if (seen.error == null) {
             assertThat(truth.error).as("the error that a result has replaced").isNull();
             assertThat(seen.value).isEqualTo(truth.value);
