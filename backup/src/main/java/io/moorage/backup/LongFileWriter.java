@@ -196,7 +196,8 @@ final class LongFileWriter {
 
         /** In a mountable volume of an earlier store format, joining parts would change the times of the directory, and would refuse a key that is no path. */
         private boolean canJoin() {
-            return !volume.getSpec().getMountable() || store.versions().storeFormat() >= StoreFormat.REPRODUCING_COMPOSE;
+            return !volume.getSpec().getMountable()
+                    || store.versions().storeFormat() >= StoreFormat.REPRODUCING_COMPOSE;
         }
 
         private long freeBytes() {

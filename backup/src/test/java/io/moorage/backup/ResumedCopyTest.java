@@ -326,8 +326,8 @@ class ResumedCopyTest {
         VolumeStore restored = CLUSTER.newVolume();
         new TestTree(CLUSTER.client(), restored);
         try (Repository repository = open(Access.APPEND)) {
-            StoredBackup stored =
-                    new VolumeBackup(volume, repository, pin(), 1e9).run(Instant.now(), "main", "kind: Volume\n", List.of());
+            StoredBackup stored = new VolumeBackup(volume, repository, pin(), 1e9)
+                    .run(Instant.now(), "main", "kind: Volume\n", List.of());
             VolumeRestore restore = new VolumeRestore(repository, stored);
             stop(restore.begin(restored, ""), 20 * MIB);
             assertThat(partsIn(restored)).isNotEmpty();

@@ -131,17 +131,19 @@ public final class ManyExtents implements Callable<Integer> {
                 byte[] bytes = new byte[extentBytes];
                 random.nextBytes(bytes);
                 BodyBuffer body = new BodyBuffer(new ByteArrayInputStream(bytes), bytes.length);
-                contents.add(ExtentList.newBuilder().addExtents(upload.write(body, bytes.length, "", random.nextLong())));
+                contents.add(
+                        ExtentList.newBuilder().addExtents(upload.write(body, bytes.length, "", random.nextLong())));
                 body.release();
             }
             long openedAtMs = upload.finish();
             List<Command.Builder> puts = new ArrayList<>();
             for (int file = first; file < end; file++) {
-                String key =
-                        String.format(Locale.ROOT, "d%05d/%03d", file / FILES_PER_DIRECTORY, file % FILES_PER_DIRECTORY);
-                Content.Builder content =
-                        Content.newBuilder().setStored(contents.get(file - first).setOpenedAtMs(openedAtMs));
-                puts.add(Command.newBuilder().setPut(Put.newBuilder().setKey(key).setContent(content)));
+                String key = String.format(
+                        Locale.ROOT, "d%05d/%03d", file / FILES_PER_DIRECTORY, file % FILES_PER_DIRECTORY);
+                Content.Builder content = Content.newBuilder()
+                        .setStored(contents.get(file - first).setOpenedAtMs(openedAtMs));
+                puts.add(
+                        Command.newBuilder().setPut(Put.newBuilder().setKey(key).setContent(content)));
             }
             upload.keep();
             new CommandBatches(client.calls()).submit(into, puts, CALL, (failure, index) -> {

@@ -556,20 +556,40 @@ class DataGroupsTest {
         VolumeRef volume = start(3, Map.of()).volume();
         VolumeStore store = cluster.client().store(volume);
         store.put(PutOptions.of("large"), new ByteArrayInputStream(new byte[100_000]), 100_000, CallOptions.DEFAULT);
-        Member member = cluster.client().directory().route(volume.group()).orElseThrow().members().get(0);
+        Member member = cluster.client()
+                .directory()
+                .route(volume.group())
+                .orElseThrow()
+                .members()
+                .get(0);
         BooleanSupplier isComplete = () -> cluster.client()
                 .extents()
-                .checkReferences(member, volume.group(), volume.id(), cluster.client().calls().seen(volume.group()))
+                .checkReferences(
+                        member,
+                        volume.group(),
+                        volume.id(),
+                        cluster.client().calls().seen(volume.group()))
                 .getIsComplete();
         await().atMost(TIMEOUT).until(isComplete::getAsBoolean);
 
         ExtentList.Builder nowhere = ExtentList.newBuilder().setOpenedAtMs(System.currentTimeMillis());
-        nowhere.addExtentsBuilder().setIdLow(StoreLimits.INLINE_IDS).setLength(5).setStoredLength(5);
-        Put.Builder put = Put.newBuilder().setKey("lost").setContent(Content.newBuilder().setStored(nowhere));
+        nowhere.addExtentsBuilder()
+                .setIdLow(StoreLimits.INLINE_IDS)
+                .setLength(5)
+                .setStoredLength(5);
+        Put.Builder put =
+                Put.newBuilder().setKey("lost").setContent(Content.newBuilder().setStored(nowhere));
         cluster.client()
-                .submit(volume.group(), Command.newBuilder().setVolumeId(volume.id()).setPut(put).build(), CallOptions.DEFAULT);
+                .submit(
+                        volume.group(),
+                        Command.newBuilder()
+                                .setVolumeId(volume.id())
+                                .setPut(put)
+                                .build(),
+                        CallOptions.DEFAULT);
         assertThat(isComplete.getAsBoolean()).isFalse();
-        assertThat(VolumeCheck.run(cluster.client(), volume, false).unreadableKeys()).containsExactly("lost");
+        assertThat(VolumeCheck.run(cluster.client(), volume, false).unreadableKeys())
+                .containsExactly("lost");
     }
 
     /** No group holds the extents of the files. The backlog of releases makes the audit compare 256 ranges of ids. */

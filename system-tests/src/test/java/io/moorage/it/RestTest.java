@@ -346,7 +346,12 @@ class RestTest {
                         rest.send("GET", "/storage/volumes/v/files/t2/a", null).body()))
                 .isEqualTo("123");
         for (String cursor : List.of("t2/a", "after-?")) {
-            assertThat(rest.send("DELETE", "/storage/volumes/v/files/t2/?recursive=true", null, "X-Moorage-Cursor", cursor)
+            assertThat(rest.send(
+                                    "DELETE",
+                                    "/storage/volumes/v/files/t2/?recursive=true",
+                                    null,
+                                    "X-Moorage-Cursor",
+                                    cursor)
                             .statusCode())
                     .isEqualTo(400);
         }

@@ -200,7 +200,8 @@ class SdkTest {
                 MoorageApi api = MoorageApi.connect(gateway.url(), TestUsers.ADMIN.id(), TestUsers.ADMIN.secret())) {
             List<Boolean> wereFilesLeft = new CopyOnWriteArrayList<>();
             gateway.script(Fault.DROP_ANSWER, Fault.NONE, Fault.DROP_ANSWER);
-            gateway.afterServer(() -> wereFilesLeft.add(other.listAll("d/").iterator().hasNext()));
+            gateway.afterServer(
+                    () -> wereFilesLeft.add(other.listAll("d/").iterator().hasNext()));
             assertThat(api.files("large-tree").deleteTree("d/")).isEqualTo(41 * 256);
             assertThat(wereFilesLeft).startsWith(true).endsWith(false);
         }

@@ -90,7 +90,8 @@ final class CheckPosition {
                 .put((byte) failures)
                 .put((byte) namedKeys)
                 .put((byte) namedElsewhere);
-        for (boolean flag : new boolean[] {isRunning, hasRecords, mayLackExtents, hasCompleteMember, hasAwaitedRepairs}) {
+        for (boolean flag :
+                new boolean[] {isRunning, hasRecords, mayLackExtents, hasCompleteMember, hasAwaitedRepairs}) {
             bytes.put((byte) (flag ? 1 : 0));
         }
         return TEXT.encode(bytes.put(text).array());

@@ -46,7 +46,8 @@ final class TreeDeletion {
         for (long step = 0; hasMore && (!isPart || step < PAGES_OF_A_PART); step++) {
             TreeChange page;
             try {
-                page = store.deleteTree(path.key(), after, isPart ? PAGE_OF_A_PART : PAGE_OF_A_WHOLE, call.atStep(step));
+                page = store.deleteTree(
+                        path.key(), after, isPart ? PAGE_OF_A_PART : PAGE_OF_A_WHOLE, call.atStep(step));
             } catch (MoorageException e) {
                 if (deleted == 0) {
                     throw e;
@@ -60,9 +61,13 @@ final class TreeDeletion {
             hasMore = page.getMore();
         }
         if (hasMore) {
-            // A user who may delete but not list must not learn a name. That user's parts step over the earlier deletions.
+            // A user who may delete but not list must not learn a name. That user's parts step over the earlier
+            // deletions.
             boolean mayName = exchange.authorizer().mayName(path.volume(), after.toStringUtf8());
-            exchange.context().header(CURSOR, mayName ? AFTER + Base64.getUrlEncoder().encodeToString(after.toByteArray()) : START);
+            exchange.context()
+                    .header(
+                            CURSOR,
+                            mayName ? AFTER + Base64.getUrlEncoder().encodeToString(after.toByteArray()) : START);
         }
         exchange.json(200, new FileListing.Deleted(deleted));
     }
@@ -82,6 +87,7 @@ final class TreeDeletion {
     }
 
     private static Problem invalid(String cursor) {
-        return Problem.invalid(CURSOR + " '" + cursor + "' must be start, or the value of this header in the last answer");
+        return Problem.invalid(
+                CURSOR + " '" + cursor + "' must be start, or the value of this header in the last answer");
     }
 }

@@ -145,7 +145,10 @@ public final class LocalClusterClient {
     /** Returns all of the cluster's resources that have the kind of this one. */
     public List<JsonNode> listKind(JsonNode resource) throws IOException {
         String path = path(resource);
-        return get(path.substring(0, path.lastIndexOf('/'))).path("items").valueStream().toList();
+        return get(path.substring(0, path.lastIndexOf('/')))
+                .path("items")
+                .valueStream()
+                .toList();
     }
 
     private Optional<JsonNode> find(String path) throws IOException {

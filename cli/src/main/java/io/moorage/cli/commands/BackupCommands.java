@@ -99,8 +99,9 @@ public final class BackupCommands extends CliCommand.Group {
                 if (!isCopyingTheSame(earlier, next)) {
                     continue;
                 }
-                session.info("waiting for Backup " + earlier.at("/metadata/name").asText()
-                        + ", which is still copying this volume; the new backup then copies only the changes");
+                session.info(
+                        "waiting for Backup " + earlier.at("/metadata/name").asText()
+                                + ", which is still copying this volume; the new backup then copies only the changes");
                 try {
                     ProgressLine.awaitOutcome(session, cluster, earlier, FAILURES);
                 } catch (Failure e) {
@@ -113,7 +114,9 @@ public final class BackupCommands extends CliCommand.Group {
         }
 
         private static boolean isCopyingTheSame(JsonNode earlier, JsonNode next) {
-            String reason = LocalClusterClient.condition(earlier, Moorage.READY).path("reason").asText();
+            String reason = LocalClusterClient.condition(earlier, Moorage.READY)
+                    .path("reason")
+                    .asText();
             JsonNode pause = earlier.at("/metadata/annotations").path(Moorage.PAUSE_ANNOTATION);
             return reason.equals(BackupReconciler.COPYING)
                     && !pause.asText().equals("true")

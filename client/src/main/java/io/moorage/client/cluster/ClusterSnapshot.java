@@ -238,7 +238,9 @@ public final class ClusterSnapshot {
             volumeViews.clear();
         }
         return volumeViews.computeIfAbsent(
-                complete, key -> new ClusterSnapshot(nodes.stream().map(losses::withoutOthers).toList(), silentFor));
+                complete,
+                key -> new ClusterSnapshot(
+                        nodes.stream().map(losses::withoutOthers).toList(), silentFor));
     }
 
     /** Returns the groups other than its home group that store extents of a volume, or of its lenders. */

@@ -140,10 +140,14 @@ public final class GroupCalls implements AutoCloseable {
             try {
                 return CommandTraits.of(command).mayFollowRedirect()
                         ? redirects.follow(
-                                group, command.getVolumeId(), options.deadline(), at -> apply(at, command, request, options))
+                                group,
+                                command.getVolumeId(),
+                                options.deadline(),
+                                at -> apply(at, command, request, options))
                         : apply(group, command, request, options);
             } catch (MoorageException e) {
-                // A group forgets the number of a request that thousands of others have overtaken, as under a heavy load.
+                // A group forgets the number of a request that thousands of others have overtaken, as under a heavy
+                // load.
                 if (e.code() != ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN
                         || request.isUncertain()
                         || !request.isOf(session(group))

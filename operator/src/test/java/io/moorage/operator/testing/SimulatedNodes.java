@@ -141,7 +141,9 @@ public final class SimulatedNodes implements AutoCloseable {
     /** Adds a volume to a group, and returns its id. */
     public synchronized long add(ByteString group, Volume.Builder volume) {
         version++;
-        group(group).volumes.put(version, volume.setId(version).setVersion(version).build());
+        group(group)
+                .volumes
+                .put(version, volume.setId(version).setVersion(version).build());
         return version;
     }
 
@@ -203,7 +205,8 @@ public final class SimulatedNodes implements AutoCloseable {
         @Override
         public void describe(DescribeRequest request, StreamObserver<DescribeResponse> caller) {
             answer("describe", caller, () -> {
-                DescribeResponse.Builder response = DescribeResponse.newBuilder().setNode(info);
+                DescribeResponse.Builder response =
+                        DescribeResponse.newBuilder().setNode(info);
                 groups.forEach((id, group) -> {
                     if (group.replicas.contains(info.getId())) {
                         response.addReplicas(SimulatedNodes.this.describe(id, group, info.getId()));
@@ -226,11 +229,14 @@ public final class SimulatedNodes implements AutoCloseable {
         }
 
         @Override
-        public void transferLeadership(TransferLeadershipRequest request, StreamObserver<TransferLeadershipResponse> caller) {
+        public void transferLeadership(
+                TransferLeadershipRequest request, StreamObserver<TransferLeadershipResponse> caller) {
             answer("transferLeadership", caller, () -> {
                 Group group = group(request.getGroupId());
                 group.members = group.members.stream()
-                        .map(member -> member.toBuilder().setPriority(member.getNodeId().equals(request.getNodeId()) ? 1 : 0).build())
+                        .map(member -> member.toBuilder()
+                                .setPriority(member.getNodeId().equals(request.getNodeId()) ? 1 : 0)
+                                .build())
                         .toList();
                 return TransferLeadershipResponse.getDefaultInstance();
             });
@@ -241,7 +247,8 @@ public final class SimulatedNodes implements AutoCloseable {
             answer("reconfigureGroup", caller, () -> {
                 Group group = group(request.getGroupId());
                 group.members = request.getMembersList();
-                group.replicas.retainAll(group.members.stream().map(Member::getNodeId).toList());
+                group.replicas.retainAll(
+                        group.members.stream().map(Member::getNodeId).toList());
                 return ReconfigureGroupResponse.getDefaultInstance();
             });
         }
@@ -254,7 +261,9 @@ public final class SimulatedNodes implements AutoCloseable {
                 @Override
                 public void onNext(CallBatch batch) {
                     caller.onNext(AnswerBatch.newBuilder()
-                            .addAllAnswers(batch.getCallsList().stream().map(SimulatedNodes.this::serve).toList())
+                            .addAllAnswers(batch.getCallsList().stream()
+                                    .map(SimulatedNodes.this::serve)
+                                    .toList())
                             .build());
                 }
 
@@ -275,12 +284,16 @@ public final class SimulatedNodes implements AutoCloseable {
         calls.add(call.getCallCase().name());
         Answer.Builder answer = Answer.newBuilder().setId(call.getId());
         return switch (call.getCallCase()) {
-            case LIST_VOLUMES -> answer.setListVolumes(list(call.getListVolumes())).build();
+            case LIST_VOLUMES ->
+                answer.setListVolumes(list(call.getListVolumes())).build();
             case SUBMIT ->
                 answer.setSubmit(SubmitResponse.newBuilder()
-                                .setResult(apply(call.getSubmit().getGroupId(), call.getSubmit().getCommand())))
+                                .setResult(apply(
+                                        call.getSubmit().getGroupId(),
+                                        call.getSubmit().getCommand())))
                         .build();
-            default -> throw new UnsupportedOperationException(call.getCallCase().name());
+            default ->
+                throw new UnsupportedOperationException(call.getCallCase().name());
         };
     }
 
@@ -296,14 +309,23 @@ public final class SimulatedNodes implements AutoCloseable {
         Map<Long, Volume> volumes = group(id).volumes;
         long volume = command.getVolumeId();
         switch (command.getOperationCase()) {
-            case CREATE_VOLUME -> volume = add(id, Volume.newBuilder().setSpec(command.getCreateVolume().getSpec()));
+            case CREATE_VOLUME ->
+                volume = add(
+                        id,
+                        Volume.newBuilder().setSpec(command.getCreateVolume().getSpec()));
             case UPDATE_VOLUME ->
-                volumes.computeIfPresent(volume, (same, stored) -> stored.toBuilder()
-                        .setSpec(command.getUpdateVolume().getSpec())
-                        .build());
-            default -> throw new UnsupportedOperationException(command.getOperationCase().name());
+                volumes.computeIfPresent(
+                        volume,
+                        (same, stored) -> stored.toBuilder()
+                                .setSpec(command.getUpdateVolume().getSpec())
+                                .build());
+            default ->
+                throw new UnsupportedOperationException(
+                        command.getOperationCase().name());
         }
-        return Result.newBuilder().setVolume(Objects.requireNonNull(volumes.get(volume))).build();
+        return Result.newBuilder()
+                .setVolume(Objects.requireNonNull(volumes.get(volume)))
+                .build();
     }
 
     private final class Mover extends MoverServiceGrpc.MoverServiceImplBase {

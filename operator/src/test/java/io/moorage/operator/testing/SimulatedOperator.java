@@ -15,12 +15,12 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.moorage.admin.jobs.MoverClient;
-import io.moorage.objectstore.IdentityGrants;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.crds.VolumeStatusBuilder;
+import io.moorage.objectstore.IdentityGrants;
 import io.moorage.operator.cluster.StorageClusterReconciler;
 import io.moorage.operator.cluster.StorageClusterReconciler.OperatorEnvironment;
 import io.moorage.operator.cluster.certificates.ClusterCertificates;
@@ -104,7 +104,10 @@ public final class SimulatedOperator implements AutoCloseable {
         EventRecorder events = new EventRecorder(kubernetes.client(), clock);
         movers = new Movers(
                 kubernetes.client(),
-                new MoverAccess(kubernetes.client(), clients, new StoreCredentials(kubernetes.client(), true, IdentityGrants.NONE)),
+                new MoverAccess(
+                        kubernetes.client(),
+                        clients,
+                        new StoreCredentials(kubernetes.client(), true, IdentityGrants.NONE)),
                 (any, address) -> new MoverClient(nodes.moverAddress(), null));
         clusterRounds = new SteppedReconciler.OfClusters(new StorageClusterReconciler(
                 new OperatorEnvironment(IMAGE, new Platform(Optional.of("moorage"), Optional.empty(), false)),
@@ -127,13 +130,18 @@ public final class SimulatedOperator implements AutoCloseable {
         for (int i = 0; i < volumeCount; i++) {
             Volume volume = new Volume();
             volume.setMetadata(new ObjectMetaBuilder().withName("v" + i).build());
-            volume.setSpec(VolumeSpecBuilder.builder().clusterRef(new Reference(NAME)).build());
+            volume.setSpec(
+                    VolumeSpecBuilder.builder().clusterRef(new Reference(NAME)).build());
             volumes.add(kubernetes.create(volume));
         }
         kubernetes.run(clusterRounds, volumeRounds);
         eventually().until(() -> clusterRounds.known() == 1 && volumeRounds.known() == volumeCount);
         stepCluster();
-        eventually().until(() -> !clusterRounds.context(cluster).getSecondaryResources(StatefulSet.class).isEmpty());
+        eventually()
+                .until(() -> !clusterRounds
+                        .context(cluster)
+                        .getSecondaryResources(StatefulSet.class)
+                        .isEmpty());
         settle();
         assertThat(cluster.getStatus().groups()).hasSize(nodeCount);
         storeVolumes(random);
@@ -172,14 +180,29 @@ public final class SimulatedOperator implements AutoCloseable {
             long id = nodes.add(
                     home,
                     io.moorage.protocol.v1.Volume.newBuilder()
-                            .setSpec(VolumeSpec.newBuilder().setName(volume.getMetadata().getName()).setReplicas(3))
-                            .addPlacements(ExtentPlacement.newBuilder().setGroupId(other).setExtents(1).setStoredBytes(1)));
-            volume.setStatus(VolumeStatusBuilder.builder().group(GroupId.of(home).toString()).volumeId(id).build());
+                            .setSpec(VolumeSpec.newBuilder()
+                                    .setName(volume.getMetadata().getName())
+                                    .setReplicas(3))
+                            .addPlacements(ExtentPlacement.newBuilder()
+                                    .setGroupId(other)
+                                    .setExtents(1)
+                                    .setStoredBytes(1)));
+            volume.setStatus(VolumeStatusBuilder.builder()
+                    .group(GroupId.of(home).toString())
+                    .volumeId(id)
+                    .build());
         }
         // The volumes begin as ready ones, because the mock server would be slow with an event for each.
         now.updateAndGet(before -> before.plusSeconds(61));
-        List<Condition> ready = volumeRounds.step(volumes.get(0)).getResource().orElseThrow().getStatus().conditions();
-        volumes.forEach(volume -> volume.setStatus(VolumeStatusBuilder.builder(volume.getStatus()).conditions(ready).build()));
+        List<Condition> ready = volumeRounds
+                .step(volumes.get(0))
+                .getResource()
+                .orElseThrow()
+                .getStatus()
+                .conditions();
+        volumes.forEach(volume -> volume.setStatus(VolumeStatusBuilder.builder(volume.getStatus())
+                .conditions(ready)
+                .build()));
     }
 
     public SimulatedNodes nodes() {
@@ -193,13 +216,16 @@ public final class SimulatedOperator implements AutoCloseable {
     /** Returns how many volumes have a condition that is true. */
     public int volumesWith(String type) {
         return (int) volumes.stream()
-                .filter(volume -> TestKubernetes.show(volume.getStatus().conditions(), type).startsWith("True"))
+                .filter(volume -> TestKubernetes.show(volume.getStatus().conditions(), type)
+                        .startsWith("True"))
                 .count();
     }
 
     public void loseFilesOfOneVolume() {
         Volume volume = volumes.get(0);
-        nodes.loseFiles(GroupId.parse(volume.getStatus().group()).toBytes(), volume.getStatus().volumeId());
+        nodes.loseFiles(
+                GroupId.parse(volume.getStatus().group()).toBytes(),
+                volume.getStatus().volumeId());
     }
 
     /** Lets time pass, and then runs one round of the cluster and of each volume. */
@@ -241,7 +267,10 @@ public final class SimulatedOperator implements AutoCloseable {
                 bytesOfCluster,
                 bytes.get(bytes.size() / 2),
                 json(cluster.getStatus()).length(),
-                volumes.stream().mapToInt(volume -> json(volume.getStatus()).length()).max().orElseThrow());
+                volumes.stream()
+                        .mapToInt(volume -> json(volume.getStatus()).length())
+                        .max()
+                        .orElseThrow());
     }
 
     private static ConditionFactory eventually() {
@@ -255,7 +284,9 @@ public final class SimulatedOperator implements AutoCloseable {
     /** Runs the cluster's rounds until three in a row have changed nothing. They are 11 s apart, so that delayed steps become due. */
     private void settle() throws Exception {
         for (int round = 0, unchanged = 0; unchanged < 3; round++) {
-            assertThat(round).as("rounds; the conditions are %s", cluster.getStatus().conditions()).isLessThan(MAX_ROUNDS);
+            assertThat(round)
+                    .as("rounds; the conditions are %s", cluster.getStatus().conditions())
+                    .isLessThan(MAX_ROUNDS);
             now.updateAndGet(before -> before.plusSeconds(11));
             int writesBefore = statusWrites;
             stepCluster();
@@ -281,11 +312,12 @@ public final class SimulatedOperator implements AutoCloseable {
                     .subresource("status")
                     .patch(PatchContext.of(PatchType.SERVER_SIDE_APPLY));
             ownRequests += kubernetes.requests() - requestsBefore;
-            eventually().until(() -> volumeRounds
-                    .context(volumes.get(0))
-                    .getSecondaryResource(StorageCluster.class)
-                    .filter(seen -> cluster.getStatus().equals(seen.getStatus()))
-                    .isPresent());
+            eventually()
+                    .until(() -> volumeRounds
+                            .context(volumes.get(0))
+                            .getSecondaryResource(StorageCluster.class)
+                            .filter(seen -> cluster.getStatus().equals(seen.getStatus()))
+                            .isPresent());
         }
     }
 

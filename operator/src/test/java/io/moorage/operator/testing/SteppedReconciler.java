@@ -28,7 +28,8 @@ public abstract class SteppedReconciler<P extends HasMetadata> implements Reconc
 
     /** The SDK takes the type of the resources from the class. */
     @ControllerConfiguration(name = "storagecluster", fieldManager = Names.OPERATOR)
-    public static final class OfClusters extends SteppedReconciler<StorageCluster> implements Reconciler<StorageCluster> {
+    public static final class OfClusters extends SteppedReconciler<StorageCluster>
+            implements Reconciler<StorageCluster> {
         public OfClusters(Reconciler<StorageCluster> reconciler) {
             super(reconciler);
         }

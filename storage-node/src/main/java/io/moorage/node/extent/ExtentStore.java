@@ -90,7 +90,13 @@ public final class ExtentStore implements AutoCloseable {
     private volatile Recovered recovered;
 
     private ExtentStore(
-            Path directory, Options options, InstantSource clock, Executor syncer, Disk disk, RocksResources resources, ExtentRecovery.Limits limits)
+            Path directory,
+            Options options,
+            InstantSource clock,
+            Executor syncer,
+            Disk disk,
+            RocksResources resources,
+            ExtentRecovery.Limits limits)
             throws IOException {
         this.directory = directory;
         this.options = options;
@@ -124,7 +130,13 @@ public final class ExtentStore implements AutoCloseable {
     }
 
     static ExtentStore open(
-            Path directory, Options options, InstantSource clock, Executor syncer, Disk disk, RocksResources resources, ExtentRecovery.Limits limits)
+            Path directory,
+            Options options,
+            InstantSource clock,
+            Executor syncer,
+            Disk disk,
+            RocksResources resources,
+            ExtentRecovery.Limits limits)
             throws IOException {
         try {
             return recover(new ExtentStore(directory, options, clock, syncer, disk, resources, limits));

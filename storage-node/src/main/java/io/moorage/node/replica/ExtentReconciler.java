@@ -6,10 +6,10 @@ import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentReader;
 import io.moorage.node.extent.IndexNotes;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
+import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
-import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
@@ -174,9 +174,9 @@ final class ExtentReconciler {
             awaited = null;
             inventory.missing().forEach(extent -> missing.add(extent, 0));
             resources.maintenance().execute(() -> {
- audit.trustInventory(present);
- repair();
-});
+                audit.trustInventory(present);
+                repair();
+            });
         } else if (inventory.database() != database || inventory.index() <= followed.index()) {
             awaited = null;
             audit.hurry();
@@ -231,7 +231,9 @@ final class ExtentReconciler {
     /** Returns the slot whose shards {@link #missing} counts; empty if the replica has none, or has not looked for its shards yet. */
     OptionalInt slot() {
         Share present = share;
-        return audit.knowsWhatIsMissing(present) && present.slot() >= 0 ? OptionalInt.of(present.slot()) : OptionalInt.empty();
+        return audit.knowsWhatIsMissing(present) && present.slot() >= 0
+                ? OptionalInt.of(present.slot())
+                : OptionalInt.empty();
     }
 
     long missingBytes() {
@@ -278,7 +280,9 @@ final class ExtentReconciler {
         Optional<ExtentLocation> stored = extents.find(present.keyOf(key));
         if (stored.isEmpty()) {
             return present.code() == null
-                    || parts.find(key).filter(extent -> present.bytesOf(extent) == 0).isEmpty();
+                    || parts.find(key)
+                            .filter(extent -> present.bytesOf(extent) == 0)
+                            .isEmpty();
         }
         return minAgeMs > 0 && resources.clock().millis() - stored.get().createdMs() < minAgeMs;
     }

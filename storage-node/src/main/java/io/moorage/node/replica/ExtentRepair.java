@@ -63,7 +63,8 @@ final class ExtentRepair implements DownloadPool.Queue {
     /** See {@link Replica#verify}. */
     void verify(ExtentKey extent) throws IOException {
         Share present = replica.share().get();
-        Optional<ExtentLocation> stored = present.isNothing() ? Optional.empty() : replica.extents().get().find(present.keyOf(extent));
+        Optional<ExtentLocation> stored =
+                present.isNothing() ? Optional.empty() : replica.extents().get().find(present.keyOf(extent));
         if (stored.isPresent()) {
             try {
                 read(present.keyOf(extent), 0, stored.get().length(), true, (bytes, crc) -> {});
@@ -77,7 +78,9 @@ final class ExtentRepair implements DownloadPool.Queue {
     private void scheduleRepair(ExtentKey key) throws IOException {
         damaged.add(key);
         ExtentKey extent = replica.share().get().extentOf(key);
-        replica.extents().get().find(key)
+        replica.extents()
+                .get()
+                .find(key)
                 .ifPresent(at -> missing.add(
                         new ExtentRef(extent.volume(), extent.high(), extent.low(), at.length(), at.crc32c()), 0));
     }
@@ -90,7 +93,9 @@ final class ExtentRepair implements DownloadPool.Queue {
             try {
                 if (!missing.contains(extent) && replica.isWorking().getAsBoolean()) {
                     verify(extent);
-                    if (!missing.contains(extent) && !present.isNothing() && replica.isWorking().getAsBoolean()) {
+                    if (!missing.contains(extent)
+                            && !present.isNothing()
+                            && replica.isWorking().getAsBoolean()) {
                         gone.add(key);
                     }
                 }
@@ -144,9 +149,13 @@ final class ExtentRepair implements DownloadPool.Queue {
         List<Member> others = replica.members().get();
         List<String> addresses = others.stream().map(Member::getServiceAddress).toList();
         if (present.code() != null) {
-            addresses = new ArrayList<>(MemberShards.addresses(replica.store().get().redundancy(), others));
+            addresses =
+                    new ArrayList<>(MemberShards.addresses(replica.store().get().redundancy(), others));
             String holder = addresses.set(present.slot(), "");
-            if (!holder.isEmpty() && replica.extents().get().downloadFromOwner(present, extent, GroupId.bytes(replica.group()), holder)) {
+            if (!holder.isEmpty()
+                    && replica.extents()
+                            .get()
+                            .downloadFromOwner(present, extent, GroupId.bytes(replica.group()), holder)) {
                 return true;
             }
         }
@@ -156,7 +165,9 @@ final class ExtentRepair implements DownloadPool.Queue {
                 .setIdHigh(extent.idHigh())
                 .setIdLow(extent.idLow())
                 .build();
-        return replica.extents().get().download(present, new ExtentCopy(extent, GroupId.bytes(replica.group()), id, addresses), true)
+        return replica.extents()
+                        .get()
+                        .download(present, new ExtentCopy(extent, GroupId.bytes(replica.group()), id, addresses), true)
                 || replica.extents().get().patch(present, extent, GroupId.bytes(replica.group()), addresses);
     }
 
@@ -170,12 +181,14 @@ final class ExtentRepair implements DownloadPool.Queue {
     private boolean isGood(Share present, ExtentRef extent) {
         try {
             if (present.bytesOf(extent) > 0) {
-                replica.extents().get().read(
-                        present.keyOf(MissingExtents.key(extent)),
-                        0,
-                        present.bytesOf(extent),
-                        true,
-                        (bytes, crc) -> {});
+                replica.extents()
+                        .get()
+                        .read(
+                                present.keyOf(MissingExtents.key(extent)),
+                                0,
+                                present.bytesOf(extent),
+                                true,
+                                (bytes, crc) -> {});
             }
             return true;
         } catch (IOException e) {

@@ -223,12 +223,15 @@ final class MissingExtents {
      * while some did not fit.
      */
     synchronized int overdue() {
-        return Math.max(overflown ? 1 : 0, decidedOwners.size() + (int) overdueUndecided().count());
+        return Math.max(
+                overflown ? 1 : 0,
+                decidedOwners.size() + (int) overdueUndecided().count());
     }
 
     /** Length of the {@link #overdue} extents. */
     synchronized long overdueBytes() {
-        return overflownBytes + decidedBytes
+        return overflownBytes
+                + decidedBytes
                 + overdueUndecided()
                         .mapToLong(item -> item.download.extent().storedLength())
                         .sum();
@@ -246,7 +249,10 @@ final class MissingExtents {
 
     /** Returns the volumes of the {@link #overdue} extents, except those that did not fit. */
     synchronized Set<Long> overdueOwners() {
-        return Stream.concat(decidedOwners.elementSet().stream(), overdueUndecided().map(item -> item.download.extent().volumeId())).collect(Collectors.toSet());
+        return Stream.concat(
+                        decidedOwners.elementSet().stream(),
+                        overdueUndecided().map(item -> item.download.extent().volumeId()))
+                .collect(Collectors.toSet());
     }
 
     /** Explains the {@link #overdue} extents in a clause. */

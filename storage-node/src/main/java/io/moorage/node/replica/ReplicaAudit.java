@@ -4,8 +4,8 @@ import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.replica.AuditPosition.Part;
-import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.GroupStore;
+import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.record.Keys;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -163,7 +163,10 @@ final class ReplicaAudit {
                     onFailure.accept(unreadable);
                 }
                 if (replica.isWorking().getAsBoolean()) {
-                    LOG.warn("group {}: audit of extents failed and will be repeated: {}", replica.group(), e.toString());
+                    LOG.warn(
+                            "group {}: audit of extents failed and will be repeated: {}",
+                            replica.group(),
+                            e.toString());
                 }
                 return false;
             }
@@ -195,7 +198,9 @@ final class ReplicaAudit {
 
     /** Fills {@link #missing} with extents that did not fit. After the last of them, an audit has to confirm that there are no others. */
     private void refill(Share present) {
-        while (audited == present && missing.hasRoomFor(PAGE) && replica.isWorking().getAsBoolean()) {
+        while (audited == present
+                && missing.hasRoomFor(PAGE)
+                && replica.isWorking().getAsBoolean()) {
             refillAfter = findLacking(present, refillAfter, PAGE, missing::addOverflown);
             if (refillAfter == null) {
                 audited = null;
@@ -205,7 +210,8 @@ final class ReplicaAudit {
     }
 
     /** Looks up a page of the state's extents. Returns where to continue, or null at the end. */
-    private @Nullable ExtentKey findLacking(Share present, @Nullable ExtentKey after, int records, Consumer<ExtentRef> lacking) {
+    private @Nullable ExtentKey findLacking(
+            Share present, @Nullable ExtentKey after, int records, Consumer<ExtentRef> lacking) {
         byte[] from = after == null ? new byte[0] : Keys.extent(after.volume(), after.high(), after.low());
         try (Replica.Reading reading = replica.readNow().get()) {
             return reading.view()
@@ -241,7 +247,8 @@ final class ReplicaAudit {
                 }
             }
         } catch (IOException e) {
-            LOG.warn("group {}: some unreferenced extents stay until the next audit: {}", replica.group(), e.toString());
+            LOG.warn(
+                    "group {}: some unreferenced extents stay until the next audit: {}", replica.group(), e.toString());
         }
         position = page.size() < records ? AuditPosition.END : new AuditPosition(Part.STORED, last);
     }

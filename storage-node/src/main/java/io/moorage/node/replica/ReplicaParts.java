@@ -1,8 +1,8 @@
 package io.moorage.node.replica;
 
 import io.moorage.node.extent.ExtentKey;
-import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.GroupStore;
+import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.StoreView;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.Slot;
@@ -23,8 +23,15 @@ import org.jspecify.annotations.NullMarked;
  * @param isWorking false when the replica is closed or has failed: background work then ends
  */
 @NullMarked
-record ReplicaParts(UUID group, ReplicaResources resources, Supplier<Share> share, Supplier<StoredShares> extents,
-        Supplier<List<Member>> members, Supplier<GroupStore> store, Supplier<Replica.Reading> readNow, BooleanSupplier isWorking) {
+record ReplicaParts(
+        UUID group,
+        ReplicaResources resources,
+        Supplier<Share> share,
+        Supplier<StoredShares> extents,
+        Supplier<List<Member>> members,
+        Supplier<GroupStore> store,
+        Supplier<Replica.Reading> readNow,
+        BooleanSupplier isWorking) {
 
     boolean lacks(Share present, ExtentRef extent) throws IOException {
         return present.bytesOf(extent) > 0 && !extents.get().contains(present.keyOf(MissingExtents.key(extent)));

@@ -276,7 +276,10 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
         try (Replica.Reading reading = replica.read(request.getMinVersion(), GrpcCalls.deadline(0))) {
             // The search for missing extents reads the record of each extent once more.
             check.expect(reading.view().recordsToCheck(request.getVolumeId())
-                    + reading.view().volume(request.getVolumeId()).map(volume -> volume.getUsage().getExtents()).orElse(0L));
+                    + reading.view()
+                            .volume(request.getVolumeId())
+                            .map(volume -> volume.getUsage().getExtents())
+                            .orElse(0L));
             StoreView view = reading.view().observedBy(() -> check.advance(replica::isWaitingForReaders));
             CheckReferencesResponse result = view.checkReferences(request.getVolumeId());
             if (result.getDamagedCount() > 0) {

@@ -80,7 +80,8 @@ class ExtentStoreGrowthTest {
                 return true;
             }
         };
-        return ExtentStore.open(directory, TEN_PER_FILE, InstantSource.system(), Runnable::run, disk, resources, limits);
+        return ExtentStore.open(
+                directory, TEN_PER_FILE, InstantSource.system(), Runnable::run, disk, resources, limits);
     }
 
     @ParameterizedTest

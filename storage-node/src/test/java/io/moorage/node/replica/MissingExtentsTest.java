@@ -57,7 +57,8 @@ class MissingExtentsTest {
                     .isEqualTo(all.stream().mapToLong(ExtentRef::storedLength).sum());
             assertThat(missing.overdueOwners())
                     .hasSameElementsAs(all.stream().map(ExtentRef::volumeId).toList());
-            assertThat(missing.unavailable()).isBetween(0L, (long) all.size() - missing.doubtful().size());
+            assertThat(missing.unavailable())
+                    .isBetween(0L, (long) all.size() - missing.doubtful().size());
         }
     }
 
