@@ -72,6 +72,7 @@ nav:
       - security.md
       - performance.md
       - limits.md
+      - outages.md
   - Development:
       - development/README.md
       - development/testing.md
