@@ -1,9 +1,11 @@
 package io.moorage.testkit;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -69,10 +71,16 @@ public final class DiskDamage {
 
     /** Deletes a directory with everything in it, as the replacement of a disk does. It need not exist. */
     public static void deleteTree(Path directory) throws IOException {
-        if (Files.exists(directory)) {
+        for (int attempt = 1; Files.exists(directory); attempt++) {
             try (var files = Files.walk(directory)) {
                 for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
                     Files.deleteIfExists(file);
+                }
+                return;
+            } catch (DirectoryNotEmptyException | UncheckedIOException e) {
+                // A running node has added or removed a file meanwhile.
+                if (attempt == 10) {
+                    throw e;
                 }
             }
         }
