@@ -101,8 +101,8 @@ final class FileTree {
                 || command.getPut().getPrecondition().getReproduces()
                 || command.getDelete().getPrecondition().getReproduces()
                 || command.getMakeDirectory().getPrecondition().getReproduces()
-                || context.format() >= StoreFormat.REPRODUCING_COMPOSE
-                        && command.getCompose().getPrecondition().getReproduces();
+                || (context.format() >= StoreFormat.REPRODUCING_COMPOSE
+                        && command.getCompose().getPrecondition().getReproduces());
         writer = switch (command.getOperationCase()) {
             case MOUNT -> Writer.MOUNT;
             case RESTORE_STATE, CONTINUE_RESTORE -> Writer.RESTORE;
