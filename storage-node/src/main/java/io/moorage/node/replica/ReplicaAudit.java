@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares all extents of a replica with its state, page by page, and finds what was missed while log entries were applied. It normally
- * advances by one page in each {@link #round}, and continues after a restart. It runs at full speed, and from the beginning, while the replica
+ * Compares all extents of a replica with its state, page by page, to find missing and unreferenced extents that applying the log has not
+ * reported. The audit normally advances by one page in each {@link #round}, and continues after a restart. It runs at full speed, and from the beginning, while the replica
  * does not know which extents it lacks. After a restart, an {@link Inventory} usually tells that.
  *
  * <p>Thread-safe. The monitor is held while the state is read, so the apply thread may call only {@link #forget} and {@link #hurry}.

@@ -26,8 +26,8 @@ import org.jspecify.annotations.NullMarked;
  * Runs the reference checks of this node in the background. A check reads one consistent view of a volume, which can take hours, so it
  * outlives the calls that poll it: any API server can continue what another has begun.
  *
- * <p>Each check sleeps at least as long as it has worked, and all together use less than one core. A check that nobody polls pauses, and
- * is dropped later, or as soon as another needs its turn. Thread-safe.
+ * <p>Each check sleeps at least as long as it has worked, and all together use less than one core. A check pauses when its client stops
+ * polling. It is then dropped after ten minutes, or as soon as another check needs its turn. Thread-safe.
  */
 @NullMarked
 final class PacedChecks {
@@ -182,7 +182,7 @@ final class PacedChecks {
                         throw ended("the replica is being closed, or its state replaced");
                     }
                     if (isDropped || isUnpolledFor(DROP_AFTER)) {
-                        throw ended("nobody has asked for its result");
+                        throw ended("its client has stopped polling");
                     }
                     sleeper.sleep(left > 0 ? Math.min(left, MAX_SLEEP_NANOS) : MAX_SLEEP_NANOS);
                 }
