@@ -95,6 +95,9 @@ final class FileChanges {
         }
         long askedAt = clock.nanos();
         MountResponse response = inodes.change(caller, MountRequest.newBuilder().setWrite(call), payload);
+        if (call.hasTruncateTo() && call.getTruncateTo() == 0) {
+            openFiles.untold.allowPublishing(call.getFileId());
+        }
         return inodes.observe(Stat.of(response.getFile()), askedAt);
     }
 

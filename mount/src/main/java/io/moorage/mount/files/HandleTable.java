@@ -71,7 +71,11 @@ final class HandleTable {
         this.inodes = inodes;
         this.slots = new SlotFile(mount.directory().resolve("handles"), 5 * Long.BYTES, CAPACITY);
         for (int slot : slots.usedSlots()) {
-            load(slot).inode.usage.mayBeKept();
+            Handle handle = load(slot);
+            handle.inode.usage.mayBeKept();
+            if (handle.writable && slots.get(slot, WRITE_ERROR) != 0) {
+                untold.refusePublishing(handle.inode.id(), (int) slots.get(slot, WRITE_ERROR));
+            }
         }
     }
 
@@ -139,6 +143,7 @@ final class HandleTable {
 
     /** Notes that accepted bytes of a file are lost. */
     synchronized void fail(long fileId, int errno) {
+        untold.refusePublishing(fileId, errno);
         for (Handle handle : handles.values()) {
             if (handle.inode.id() == fileId) {
                 slots.put(handle.slot(), SYNC_ERROR, errno);

@@ -282,9 +282,9 @@ final class Namespace {
     /** Makes a change that takes a name from its file. The change gets the file's id if that is open here, and else 0. */
     private MountResponse replacing(
             Caller caller, long directory, String name, boolean isRename, LongFunction<MountResponse> change) {
-        MetadataCache.Named named = inodes.named(directory, name);
-        // The kernel has just looked the name up, so the cache nearly always has it.
-        long id = named != null ? named.id() : findOpen(caller, directory, name);
+        boolean needsNoLookup =
+                inodes.named(directory, name) == null && openFiles.all().isEmpty();
+        long id = needsNoLookup ? 0 : fileIdOf(caller, directory, name);
         Inode victim = id == 0 ? null : inodes.pin(id);
         if (victim != null && isRename) {
             holdIfLookedUp(victim);
@@ -332,11 +332,11 @@ final class Namespace {
                 .anyMatch(file -> file.getPosix().getFileId() == id && !file.getUnlinked());
     }
 
-    private long findOpen(Caller caller, long directory, String name) {
+    /** Returns the file that the kernel has just found by a name; 0 if there is none. The cache nearly always has it. */
+    long fileIdOf(Caller caller, long directory, String name) {
+        MetadataCache.Named named = inodes.named(directory, name);
         try {
-            return openFiles.all().isEmpty()
-                    ? 0
-                    : lookup(caller, directory, name).id();
+            return named != null ? named.id() : lookup(caller, directory, name).id();
         } catch (Errno e) {
             if (e.number() != Errno.ENOENT) {
                 throw e;

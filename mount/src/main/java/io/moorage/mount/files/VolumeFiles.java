@@ -47,6 +47,7 @@ public final class VolumeFiles implements MountedTree {
     private final FileChanges changes;
 
     private final Namespace namespace;
+    private final Publishing publishing;
     private final ReplacedFiles replaced;
     private final OpenChecks openChecks;
     private final Listings listings;
@@ -66,6 +67,7 @@ public final class VolumeFiles implements MountedTree {
         changes = new FileChanges(mount.clock(), inodes, openFiles, writeBack);
         ContendedNames contended = new ContendedNames(mount);
         namespace = new Namespace(mount, inodes, freshness, openFiles, contended, background);
+        publishing = new Publishing(inodes, namespace, openFiles, writeBack);
         replaced = new ReplacedFiles(mount.clock(), inodes, namespace, contended);
         openChecks = new OpenChecks(namespace, reads, probes, replaced, contended);
         listings = new Listings(
@@ -248,10 +250,9 @@ public final class VolumeFiles implements MountedTree {
         return new Created(show(inode, false), opened);
     }
 
-    /** Commits the file's writes first, because programs publish a finished file by a link. */
     @Override
     public Shown link(Caller caller, LinkCall.Builder call) {
-        writeBack.drain(caller, call.getFileId());
+        publishing.requireWhole(caller, call.getFileId(), /* replaces= */ false);
         return show(namespace.link(caller, call), false);
     }
 
@@ -262,11 +263,16 @@ public final class VolumeFiles implements MountedTree {
 
     @Override
     public void move(Caller caller, MoveCall.Builder call) {
+        MetadataCache.Named target = inodes.named(call.getToDirectoryId(), call.getToName());
+        boolean replaces = target == null || target.id() != 0;
+        publishing.requireWhole(caller, call.getFromDirectoryId(), call.getFromName(), replaces);
         namespace.move(caller, call);
     }
 
     @Override
     public void exchange(Caller caller, ExchangeCall.Builder call) {
+        publishing.requireWhole(caller, call.getFirstDirectoryId(), call.getFirstName(), /* replaces= */ true);
+        publishing.requireWhole(caller, call.getSecondDirectoryId(), call.getSecondName(), /* replaces= */ true);
         namespace.exchange(caller, call);
     }
 

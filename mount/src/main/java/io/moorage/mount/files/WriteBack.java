@@ -207,6 +207,10 @@ final class WriteBack {
         });
     }
 
+    synchronized Set<Long> dirtyFiles() {
+        return new HashSet<>(files.keySet());
+    }
+
     synchronized boolean isDirty(long fileId) {
         return files.containsKey(fileId);
     }

@@ -294,6 +294,16 @@ final class KernelModel extends FuseQueue {
         });
     }
 
+    /** do_renameat2 and fuse_rename_common */
+    void rename(String from, String to) {
+        Node source = directoryOf(from, false);
+        Node target = directoryOf(to, false);
+        lookup(source, nameOf(from), false);
+        ignoringErrors(() -> lookup(target, nameOf(to), true));
+        call(12, source.id, named(struct(8).putLong(target.id), nameOf(from), nameOf(to)));
+        dentries.put(target.id + "/" + nameOf(to), dentries.remove(source.id + "/" + nameOf(from)));
+    }
+
     /** vfs_statx and fuse_getattr. Returns the size. */
     long stat(String path) {
         return retrying(again -> {

@@ -125,7 +125,8 @@ final class SimulatedCluster implements AutoCloseable {
             command.getMountBuilder().getContentBuilder().setInline(bytes);
         }
         Result result = apply(request.hasRequest() ? command.setRequest(request.getRequest()) : command);
-        if (result.getFailure().getCode() == ErrorCode.ERROR_CODE_MOUNTED_EXCLUSIVELY) {
+        if (result.getFailure().getCode() == ErrorCode.ERROR_CODE_MOUNTED_EXCLUSIVELY
+                || result.getFailure().getCode() == ErrorCode.ERROR_CODE_QUOTA_EXCEEDED) {
             return new Answer(refusalOf(result), ByteString.EMPTY);
         }
         if (result.getFailure().getCode() == ErrorCode.ERROR_CODE_SLOW_DOWN) {

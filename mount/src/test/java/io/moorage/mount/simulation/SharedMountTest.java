@@ -1,0 +1,84 @@
+package io.moorage.mount.simulation;
+
+import static io.moorage.mount.simulation.KernelModel.O_CREAT;
+import static io.moorage.mount.simulation.KernelModel.O_RDWR;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import com.google.protobuf.ByteString;
+import io.moorage.mount.linux.Errno;
+import io.moorage.protocol.StoreFormat;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Promises of a shared mount, each with the one order of calls that tests it. */
+class SharedMountTest {
+    private static final ByteString FORMER = ByteString.copyFromUtf8("former");
+    private static final ByteString NEXT = ByteString.copyFromUtf8("the next");
+
+    private MountSimulation world;
+    private Machine machine;
+    private KernelModel kernel;
+
+    @BeforeEach
+    void mount() throws IOException {
+        world = new MountSimulation(1, StoreFormat.NEWEST, List.of(WritingWorkloads.Scratch::new));
+        machine = world.machines.get(0);
+        kernel = machine.kernel;
+        world.cluster.put("d/state", FORMER);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        world.close();
+    }
+
+    private KernelModel.File write(String path, ByteString bytes) {
+        KernelModel.File file = kernel.open(path, O_CREAT | O_RDWR, 1);
+        file.write(0, bytes);
+        return file;
+    }
+
+    private static void assertFails(int errno, Runnable call) {
+        assertThatExceptionOfType(Errno.class)
+                .isThrownBy(call::run)
+                .extracting(Errno::number)
+                .isEqualTo(errno);
+    }
+
+    @Test
+    void aRenameCommitsTheWritesOfWhatItRenames() {
+        write("d/new", NEXT);
+        kernel.rename("d/new", "d/state");
+        assertThat(world.cluster.content("d/state")).isEqualTo(NEXT);
+
+        write("d/more", NEXT);
+        kernel.rename("d", "e");
+        assertThat(world.cluster.content("e/more")).isEqualTo(NEXT);
+    }
+
+    @Test
+    void aFileThatHasLostWritesReplacesNoOther() {
+        world.cluster.setQuota(100, FORMER.size() + 1);
+        KernelModel.File file = write("d/new", NEXT);
+        assertFails(Errno.EDQUOT, () -> kernel.rename("d/new", "d/state"));
+        machine.restart();
+        assertFails(Errno.EDQUOT, file::close);
+        assertFails(Errno.EDQUOT, () -> kernel.rename("d/new", "d/state"));
+        assertThat(world.cluster.content("d/state")).isEqualTo(FORMER);
+
+        kernel.open("d/new", O_RDWR, 1).truncate(0);
+        kernel.rename("d/new", "d/state");
+    }
+
+    @Test
+    void aFileThatHasLostWritesGetsAFreeNameAtTheSecondAttempt() {
+        world.cluster.setQuota(100, FORMER.size() + 1);
+        write("d/log", NEXT);
+        assertFails(Errno.EDQUOT, () -> kernel.rename("d/log", "d/log.1"));
+        kernel.rename("d/log", "d/log.1");
+    }
+}
