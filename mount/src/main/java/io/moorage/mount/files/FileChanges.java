@@ -3,6 +3,7 @@ package io.moorage.mount.files;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.MountClock;
+import io.moorage.mount.remote.MountLease;
 import io.moorage.mount.remote.RemoteErrors;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.StoreLimits;
@@ -23,13 +24,15 @@ import org.slf4j.LoggerFactory;
 final class FileChanges {
     private static final Logger LOG = LoggerFactory.getLogger(FileChanges.class);
 
+    private final MountLease lease;
     private final MountClock clock;
     private final Inodes inodes;
     private final HandleTable openFiles;
     private final WriteBack writeBack;
 
-    FileChanges(MountClock clock, Inodes inodes, HandleTable openFiles, WriteBack writeBack) {
-        this.clock = clock;
+    FileChanges(MountContext mount, Inodes inodes, HandleTable openFiles, WriteBack writeBack) {
+        this.lease = mount.lease();
+        this.clock = mount.clock();
         this.inodes = inodes;
         this.openFiles = openFiles;
         this.writeBack = writeBack;
@@ -64,7 +67,19 @@ final class FileChanges {
             }
             call.setRequiredVersion(file.getVersion());
         }
-        return apply(caller, call, dropsPrivileges);
+        return apply(caller, handle, call, dropsPrivileges, null);
+    }
+
+    /**
+     * Returns the session for a change. A lost session fences handles before it is replaced, so a change through a handle fails either here
+     * or in the cluster, also if the loss is noticed while the change waits.
+     */
+    private long sessionFor(Caller caller, HandleTable.@Nullable Handle handle) {
+        long session = lease.open(caller);
+        if (handle != null) {
+            openFiles.checkNotFenced(handle);
+        }
+        return session;
     }
 
     /** A direct write also fails without a request, for a bad address or a fatal signal. */
@@ -76,11 +91,15 @@ final class FileChanges {
 
     /** Applies a call that has no bytes. With {@code dropsPrivileges}, it also clears setuid and setgid, unless it sets the mode. */
     Inode apply(Caller caller, WriteCall.Builder call, boolean dropsPrivileges) {
-        return apply(caller, call, dropsPrivileges, null);
+        return apply(caller, null, call, dropsPrivileges, null);
     }
 
     private Inode apply(
-            Caller caller, WriteCall.Builder call, boolean dropsPrivileges, MountClient.@Nullable Payload payload) {
+            Caller caller,
+            HandleTable.@Nullable Handle handle,
+            WriteCall.Builder call,
+            boolean dropsPrivileges,
+            MountClient.@Nullable Payload payload) {
         writeBack.drain(caller, call.getFileId());
         if (dropsPrivileges && !call.getFields().hasPermissions()) {
             Stat stat = inodes.current(caller, call.getFileId()).stat();
@@ -94,7 +113,8 @@ final class FileChanges {
             call.getFieldsBuilder().setModified(FileModes.timestamp(clock.now()));
         }
         long askedAt = clock.nanos();
-        MountResponse response = inodes.change(caller, MountRequest.newBuilder().setWrite(call), payload);
+        MountResponse response = inodes.change(
+                caller, sessionFor(caller, handle), MountRequest.newBuilder().setWrite(call), payload);
         if (call.hasTruncateTo() && call.getTruncateTo() == 0) {
             openFiles.untold.allowPublishing(call.getFileId());
         }
@@ -109,14 +129,19 @@ final class FileChanges {
         }
     }
 
-    void punchHole(Caller caller, long fileId, long offset, long length) {
+    void punchHole(Caller caller, HandleTable.Handle handle, long offset, long length) {
         WriteRange.Builder hole =
                 WriteRange.newBuilder().setOffset(offset).setLength(length).setHole(true);
-        apply(caller, WriteCall.newBuilder().setFileId(fileId).addRanges(hole), false);
+        apply(
+                caller,
+                handle,
+                WriteCall.newBuilder().setFileId(handle.inode.id()).addRanges(hole),
+                false,
+                null);
     }
 
     /** Returns how many bytes the target now shares with the source. */
-    long copy(Caller caller, CopyCall.Builder call) {
+    long copy(Caller caller, HandleTable.Handle target, CopyCall.Builder call) {
         if (call.getLength() <= StoreLimits.MAX_INLINE_BYTES) {
             // A program that copies in small pieces would wait for a commit of each.
             throw new Errno(Errno.EOPNOTSUPP);
@@ -124,9 +149,11 @@ final class FileChanges {
         writeBack.drain(caller, call.getFromFileId());
         writeBack.drain(caller, call.getToFileId());
         call.setModified(FileModes.timestamp(clock.now()));
+        long session = sessionFor(caller, target);
         long length = RemoteErrors.unlessUnknown(
                         Errno.EOPNOTSUPP,
-                        () -> inodes.change(caller, MountRequest.newBuilder().setCopy(call), null))
+                        () -> inodes.change(
+                                caller, session, MountRequest.newBuilder().setCopy(call), null))
                 .getLength();
         if (length > 0) {
             inodes.get(call.getToFileId()).written(call.getToOffset() + length);
@@ -135,24 +162,30 @@ final class FileChanges {
     }
 
     /** Grows a file to at least a size. A truncation would cut off what another mount has just added. */
-    void grow(Caller caller, long fileId, long size) {
-        writeBack.drain(caller, fileId);
-        Inode inode = inodes.get(fileId);
+    void grow(Caller caller, HandleTable.Handle handle, long size) {
+        Inode inode = handle.inode;
+        writeBack.drain(caller, inode.id());
         if (inodes.ask(caller, inode).getSize() < size) {
-            WriteCall.Builder call = WriteCall.newBuilder().setFileId(fileId).setGrowTo(size);
+            WriteCall.Builder call =
+                    WriteCall.newBuilder().setFileId(inode.id()).setGrowTo(size);
             call.getFieldsBuilder().setModified(FileModes.timestamp(clock.now()));
-            inodes.changeRepeatably(caller, MountRequest.newBuilder().setWrite(call));
+            inodes.changeRepeatably(
+                    caller,
+                    sessionFor(caller, handle),
+                    MountRequest.newBuilder().setWrite(call));
             if (inode.stat().size() < size) {
-                writeLastByte(caller, fileId, size);
+                writeLastByte(caller, handle, size);
             }
         }
         inode.written(size);
     }
 
     /** For a group before store format 12. */
-    private void writeLastByte(Caller caller, long fileId, long size) {
+    private void writeLastByte(Caller caller, HandleTable.Handle handle, long size) {
         WriteRange.Builder last = WriteRange.newBuilder().setOffset(size - 1).setLength(1);
-        apply(caller, WriteCall.newBuilder().setFileId(fileId).addRanges(last), false, new MountClient.Payload() {
+        WriteCall.Builder call =
+                WriteCall.newBuilder().setFileId(handle.inode.id()).addRanges(last);
+        apply(caller, handle, call, false, new MountClient.Payload() {
             @Override
             public long length() {
                 return 1;

@@ -345,9 +345,13 @@ final class FileLocks {
         }
     }
 
-    /** For a lost session: fences the handles of all files that may have had locks. */
+    /**
+     * For a lost session. If it may have had locks, fences the handles of their files and all that can write, because databases lock one
+     * file and write others. The daemon does not know of the locks that stay in the kernel.
+     */
     synchronized void loseAll() {
-        openFiles.fence(handle -> owners.containsKey(handle.inode.id()));
+        boolean hadLocks = !owners.isEmpty() || !mount.hasClusterLocks();
+        openFiles.fence(handle -> (hadLocks && handle.writable) || owners.containsKey(handle.inode.id()));
         List.copyOf(owners.values()).forEach(this::remove);
     }
 

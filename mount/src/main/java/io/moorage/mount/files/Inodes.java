@@ -116,7 +116,11 @@ final class Inodes implements Closeable {
 
     /** Sends the change of a system call, and takes in the answer. */
     MountResponse change(Caller caller, MountRequest.Builder request, MountClient.@Nullable Payload payload) {
-        long session = mount.lease().open(caller);
+        return change(caller, mount.lease().open(caller), request, payload);
+    }
+
+    MountResponse change(
+            Caller caller, long session, MountRequest.Builder request, MountClient.@Nullable Payload payload) {
         ChangeId id = caller.changeId(() -> mount.lease().takeId(caller, session));
         long askedAt = mount.clock().nanos();
         MountResponse response = mount.lease().change(caller, session, id, request, payload);
@@ -125,8 +129,7 @@ final class Inodes implements Closeable {
     }
 
     /** As {@link #change}, for a change that a later daemon may repeat without harm. It leaves the key of the call unused. */
-    void changeRepeatably(Waiter waiter, MountRequest.Builder request) {
-        long session = mount.lease().open(waiter);
+    void changeRepeatably(Waiter waiter, long session, MountRequest.Builder request) {
         long askedAt = mount.clock().nanos();
         observeChange(mount.lease().change(waiter, session, request), askedAt);
     }

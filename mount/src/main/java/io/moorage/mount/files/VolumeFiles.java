@@ -64,7 +64,7 @@ public final class VolumeFiles implements MountedTree {
         probes = new SizeProbes(mount, inodes, writeBack);
         reads = new HandleReads(mount, inodes, writeBack);
         locks = new FileLocks(mount, inodes, openFiles, writeBack, background);
-        changes = new FileChanges(mount.clock(), inodes, openFiles, writeBack);
+        changes = new FileChanges(mount, inodes, openFiles, writeBack);
         ContendedNames contended = new ContendedNames(mount);
         namespace = new Namespace(mount, inodes, freshness, openFiles, contended, background);
         publishing = new Publishing(inodes, namespace, openFiles, writeBack);
@@ -75,8 +75,6 @@ public final class VolumeFiles implements MountedTree {
         feed = new FeedFollower(mount, freshness, inodes);
         mount.lease().onLoss(() -> {
             locks.loseAll();
-            // The daemon does not know which files have locks that stay in the kernel.
-            openFiles.fence(handle -> handle.writable && !mount.hasClusterLocks());
             mount.warnings()
                     .accept("the mount has lost its lease, and with it its locks and unsent writes; "
                             + "programs that had any get I/O errors, and must open their files again");
@@ -148,12 +146,12 @@ public final class VolumeFiles implements MountedTree {
 
     @Override
     public void grow(Caller caller, long handle, long size) {
-        changes.grow(caller, usable(handle).inode.id(), size);
+        changes.grow(caller, usable(handle), size);
     }
 
     @Override
     public void punchHole(Caller caller, long handle, long offset, long length) {
-        changes.punchHole(caller, usable(handle).inode.id(), offset, length);
+        changes.punchHole(caller, usable(handle), offset, length);
     }
 
     @Override
@@ -161,7 +159,9 @@ public final class VolumeFiles implements MountedTree {
         HandleTable.Handle target = openFiles.get(toHandle);
         openFiles.reportToWrite(target);
         return changes.copy(
-                caller, call.setFromFileId(usable(fromHandle).inode.id()).setToFileId(target.inode.id()));
+                caller,
+                target,
+                call.setFromFileId(usable(fromHandle).inode.id()).setToFileId(target.inode.id()));
     }
 
     @Override

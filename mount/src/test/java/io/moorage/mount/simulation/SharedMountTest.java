@@ -61,6 +61,21 @@ class SharedMountTest {
     }
 
     @Test
+    void aMountThatHasLostALockChangesNoFileThatItHadOpen() {
+        kernel.open("d/state", O_RDWR, 1).lock(KernelModel.LockKind.FLOCK, 0, true);
+        KernelModel.File journal = write("d/journal", FORMER);
+        journal.fsync();
+        journal.write(0, NEXT);
+        world.passLease(List.of());
+        world.other(machine).kernel.open("d/state", O_RDWR, 2).lock(KernelModel.LockKind.FLOCK, 0, true);
+
+        // The daemon learns of the loss only within this call.
+        assertFails(Errno.EIO, () -> journal.truncate(1));
+        assertFails(Errno.EIO, () -> journal.write(0, NEXT));
+        assertThat(world.cluster.content("d/journal")).isEqualTo(FORMER);
+    }
+
+    @Test
     void aFileThatHasLostWritesReplacesNoOther() {
         world.cluster.setQuota(100, FORMER.size() + 1);
         KernelModel.File file = write("d/new", NEXT);
