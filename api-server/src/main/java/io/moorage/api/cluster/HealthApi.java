@@ -167,7 +167,7 @@ public final class HealthApi {
                         publicVolumes(volumes),
                         showsRules ? rules.list(names) : List.of(),
                         volumes.stream().map(VolumeJson::of).toList(),
-                        nodes.stream().map(NodesApi::json).toList(),
+                        NodesApi.json(nodes),
                         freeing(cluster),
                         unavailable ? List.of() : runningChecks.get()));
     }

@@ -1,5 +1,6 @@
 package io.moorage.api.cluster;
 
+import com.google.protobuf.ByteString;
 import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.ControlPlane.Maintenance;
 import io.moorage.admin.control.ControlPlane.ManagedNode;
@@ -13,8 +14,11 @@ import io.moorage.sdk.model.Items;
 import io.moorage.sdk.model.NodeStatus;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.OptionalInt;
+import java.util.stream.Collectors;
 
 /** Storage nodes, at /storage/nodes. */
 public final class NodesApi {
@@ -25,15 +29,14 @@ public final class NodesApi {
     }
 
     public void list(HttpExchange exchange) throws IOException {
-        exchange.json(
-                200, new Items<>(plane.nodes().stream().map(NodesApi::json).toList()));
+        exchange.json(200, new Items<>(json(plane.nodes())));
     }
 
     public void show(HttpExchange exchange) throws IOException {
         String name = name(exchange);
-        exchange.json(
-                200,
-                json(plane.node(name).orElseThrow(() -> Problem.notFound("there is no storage node '" + name + "'"))));
+        ManagedNode node =
+                plane.node(name).orElseThrow(() -> Problem.notFound("there is no storage node '" + name + "'"));
+        exchange.json(200, json(node, commitIndexes(plane.nodes())));
     }
 
     /** Changes the number of nodes. */
@@ -101,7 +104,23 @@ public final class NodesApi {
         return exchange.pathParam("node");
     }
 
-    public static NodeStatus json(ManagedNode status) {
+    /** A replica that copies a state does not learn what is committed meanwhile, so its lag counts from what any node knows. */
+    public static List<NodeStatus> json(List<ManagedNode> nodes) {
+        Map<ByteString, Long> commitIndexes = commitIndexes(nodes);
+        return nodes.stream().map(node -> json(node, commitIndexes)).toList();
+    }
+
+    private static Map<ByteString, Long> commitIndexes(List<ManagedNode> nodes) {
+        return nodes.stream()
+                .flatMap(node -> node.view().replicas().stream())
+                .collect(Collectors.toMap(ReplicaInfo::getGroupId, ReplicaInfo::getCommitIndex, Math::max));
+    }
+
+    private static NodeStatus json(ManagedNode node) {
+        return json(node, Map.of());
+    }
+
+    private static NodeStatus json(ManagedNode status, Map<ByteString, Long> commitIndexes) {
         NodeInfo info = status.view().info().orElse(NodeInfo.getDefaultInstance());
         boolean answers = status.view().reachable();
         return new NodeStatus(
@@ -120,13 +139,16 @@ public final class NodesApi {
                 info.getDiskId(),
                 answers ? Instant.ofEpochMilli(info.getStartedAtMs()) : null,
                 status.view().error(),
-                status.view().replicas().stream().map(NodesApi::replica).toList(),
+                status.view().replicas().stream()
+                        .map(replica -> replica(replica, commitIndexes))
+                        .toList(),
                 info.getVerifiedMs() == 0 ? null : Instant.ofEpochMilli(info.getVerifiedMs()),
                 info.getClockAheadMs(),
                 status.view().reclaimableBytes());
     }
 
-    private static NodeStatus.Replica replica(ReplicaInfo replica) {
+    private static NodeStatus.Replica replica(ReplicaInfo replica, Map<ByteString, Long> commitIndexes) {
+        long committed = Math.max(replica.getCommitIndex(), commitIndexes.getOrDefault(replica.getGroupId(), 0L));
         return new NodeStatus.Replica(
                 GroupId.of(replica.getGroupId()).toString(),
                 lower(replica.getRole().name(), "ROLE_"),
@@ -139,7 +161,7 @@ public final class NodesApi {
                 replica.getAppliedIndex(),
                 replica.getSnapshotIndex(),
                 replica.getLastLogIndex(),
-                Math.max(0, replica.getCommitIndex() - replica.getAppliedIndex()),
+                Math.max(0, committed - replica.getAppliedIndex()),
                 replica.getMissingExtents(),
                 replica.getVolumes(),
                 replica.getEntries(),

@@ -248,11 +248,11 @@ record ClusterReport(
         }
         try (TlsIdentity identity = identity(ApiConfig.loadOfOtherProcess(config));
                 MoorageClient client = new MoorageClient(addresses, 1, identity)) {
+            List<ManagedNode> nodes = new ArrayList<>();
             for (NodeReport view : client.admin().describe(NODE_TIMEOUT)) {
-                view.info()
-                        .ifPresent(info -> byName.put(
-                                info.getName(), NodesApi.json(new ManagedNode(info.getName(), false, "none", view))));
+                view.info().ifPresent(info -> nodes.add(new ManagedNode(info.getName(), false, "none", view)));
             }
+            NodesApi.json(nodes).forEach(node -> byName.put(node.name(), node));
         } catch (ConfigException e) {
             throw new IOException("the storage nodes cannot be asked: " + e.getMessage(), e);
         }
