@@ -26,9 +26,9 @@ final class TreeDeletion {
     private static final String AFTER = "after-";
 
     /** Writes to all volumes of the group wait while it applies a page. */
-    private static final int PAGE_OF_A_PART = 100;
+    private static final int PAGE_OF_A_PART = 50;
 
-    private static final int PAGES_OF_A_PART = 100;
+    private static final int PAGES_OF_A_PART = 200;
 
     /** A group remembers a limited number of pages, so a request can be repeated for longer if they are large. */
     private static final int PAGE_OF_A_WHOLE = 1000;
