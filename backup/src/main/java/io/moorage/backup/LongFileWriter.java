@@ -24,7 +24,6 @@ import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Part;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
-import io.moorage.protocol.v1.TreeChange;
 import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
 import java.io.InputStream;
@@ -122,9 +121,8 @@ final class LongFileWriter {
     }
 
     private void discard(String directory) {
-        TreeChange page = TreeChange.newBuilder().setMore(hasEntries(directory)).build();
-        while (page.getMore()) {
-            page = store.hidden().deleteTree(directory, page.getNextStartAfter(), PAGE, OPTIONS);
+        if (hasEntries(directory)) {
+            store.hidden().deleteWholeTree(directory, PAGE, OPTIONS);
         }
     }
 

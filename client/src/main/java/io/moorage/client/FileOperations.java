@@ -60,6 +60,14 @@ public interface FileOperations {
      */
     TreeChange deleteTree(String prefix, ByteString startAfter, int limit, CallOptions call);
 
+    /** Deletes all entries below a prefix, page by page, so it is not atomic. */
+    default void deleteWholeTree(String prefix, int pageLimit, CallOptions call) {
+        TreeChange page = TreeChange.getDefaultInstance();
+        do {
+            page = deleteTree(prefix, page.getNextStartAfter(), pageLimit, call);
+        } while (page.getMore());
+    }
+
     /** Renames a file, or a directory if both keys end with "/", atomically. The result counts the moved entries. */
     TreeChange rename(String from, String to, Precondition source, Precondition target, CallOptions call);
 

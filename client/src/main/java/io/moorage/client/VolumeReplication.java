@@ -13,7 +13,6 @@ import io.moorage.protocol.v1.SetReplication;
 import io.moorage.protocol.v1.SiteRole;
 import io.moorage.protocol.v1.StandbyRequest;
 import io.moorage.protocol.v1.StandbyResponse;
-import io.moorage.protocol.v1.TreeChange;
 import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
 import java.io.InputStream;
@@ -137,9 +136,6 @@ public final class VolumeReplication {
     }
 
     void deleteAll(String prefix, CallOptions fenced) {
-        TreeChange page = TreeChange.getDefaultInstance();
-        do {
-            page = store.hidden().deleteTree(prefix, page.getNextStartAfter(), KEYS_PER_COMMAND, fenced);
-        } while (page.getMore());
+        store.hidden().deleteWholeTree(prefix, KEYS_PER_COMMAND, fenced);
     }
 }

@@ -55,8 +55,6 @@ public record UploadDirectory(String key, String id) {
 
     /** Deletes the upload with its parts. A missing upload is no error. */
     public void delete(VolumeStore store, CallOptions options) {
-        while (store.hidden().deleteTree(path(), DELETE_BATCH, options).getMore()) {
-            // Next batch.
-        }
+        store.hidden().deleteWholeTree(path(), DELETE_BATCH, options);
     }
 }

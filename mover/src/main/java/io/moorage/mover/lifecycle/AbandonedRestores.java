@@ -4,7 +4,6 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.ListResponse;
-import io.moorage.protocol.v1.TreeChange;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.NullMarked;
@@ -26,10 +25,7 @@ final class AbandonedRestores {
         for (String directory : hidden.list(StoreLimits.RESTORED_PARTS, "/", "", FILES_PER_SCAN, CallOptions.DEFAULT)
                 .getCommonPrefixesList()) {
             if (!hasPartSince(hidden, directory, now.minus(MAX_IDLE))) {
-                TreeChange page = TreeChange.getDefaultInstance();
-                do {
-                    page = hidden.deleteTree(directory, page.getNextStartAfter(), PAGE, CallOptions.DEFAULT);
-                } while (page.getMore());
+                hidden.deleteWholeTree(directory, PAGE, CallOptions.DEFAULT);
             }
         }
     }
