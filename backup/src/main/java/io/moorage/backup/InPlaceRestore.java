@@ -59,7 +59,7 @@ public final class InPlaceRestore implements VolumeCopy {
     private final CallOptions asOfBase;
     private final boolean isSameVolume;
     private final RestoreReport report = new RestoreReport();
-    private final Workers workers = new Workers();
+    private final Workers workers = Workers.forWriting();
     private final EntryWriter writer;
     private final ReadCheck readCheck;
     private final ProgressLog log;

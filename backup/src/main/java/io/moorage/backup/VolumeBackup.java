@@ -87,7 +87,7 @@ public final class VolumeBackup implements VolumeCopy {
     private final VolumeListing listing;
     private final TreeWriter trees;
     private final ProgressLog log;
-    private final Workers workers = new Workers();
+    private final Workers workers = Workers.forReading();
 
     private boolean hasBegun;
 

@@ -148,7 +148,7 @@ public final class VolumeRestore {
         private final AtomicLong entries = new AtomicLong();
         private final AtomicLong skippedBytes = new AtomicLong();
         private final DamageReport damage = new DamageReport();
-        private final Workers workers = new Workers();
+        private final Workers workers = Workers.forWriting();
         private final TreeReader saved;
         private final VolumeListing present;
         private final EntryWriter writer;

@@ -2,6 +2,7 @@ package io.moorage.backup;
 
 import com.google.common.base.Throwables;
 import com.google.common.collect.Iterables;
+import com.google.common.primitives.Ints;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.StoreLimits;
@@ -32,6 +33,7 @@ final class Workers implements AutoCloseable {
     private static final int LONG_BYTES = 256 << 10;
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
+    private static final int MIN_SHORT_THREADS = 4;
     private static final int SHORT_THREADS = 16;
     private static final int BATCH_THREADS = 3;
     private static final int MAX_BATCH_FILES = 250;
@@ -39,11 +41,25 @@ final class Workers implements AutoCloseable {
 
     private final ExecutorService batchCopies =
             Executors.newFixedThreadPool(BATCH_THREADS, DaemonThreads.named("backup-batch"));
-    private final ExecutorService shortCopies =
-            Executors.newFixedThreadPool(SHORT_THREADS, DaemonThreads.named("backup-short"));
+    private final ExecutorService shortCopies;
     private final ExecutorService longCopies = Executors.newFixedThreadPool(2, DaemonThreads.named("backup-long"));
     private final Semaphore ahead = new Semaphore(MAX_AHEAD);
     private final AtomicReference<Exception> failure = new AtomicReference<>();
+
+    private Workers(int shortThreads) {
+        shortCopies = Executors.newFixedThreadPool(shortThreads, DaemonThreads.named("backup-short"));
+    }
+
+    /** Reads mostly need the CPU. More than two for each core are no faster, and delay the requests that the same machine serves. */
+    static Workers forReading() {
+        return new Workers(Ints.constrainToRange(
+                2 * Runtime.getRuntime().availableProcessors(), MIN_SHORT_THREADS, SHORT_THREADS));
+    }
+
+    /** Writes mostly wait for their commits. */
+    static Workers forWriting() {
+        return new Workers(SHORT_THREADS);
+    }
 
     /** Whether a file belongs in a batch, because its content is usually stored inline. */
     static boolean isSmall(long bytes) {
