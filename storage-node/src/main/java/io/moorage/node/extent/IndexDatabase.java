@@ -49,6 +49,9 @@ final class IndexDatabase implements AutoCloseable {
     /** Tables of up to this size together are verified at a start. In larger ones, a look-up or the audit finds the damage. */
     private static final long VERIFIED_BYTES = 4 << 20;
 
+    /** The ids of extents are random, so every fourth flush rewrites the whole first level. By default that has up to 256 MiB. */
+    private static final long FIRST_LEVEL_BYTES = 16 << 20;
+
     interface Changes {
         void addTo(WriteBatch batch) throws RocksDBException;
     }
@@ -87,6 +90,9 @@ final class IndexDatabase implements AutoCloseable {
                 .setCreateIfMissing(true)
                 .setWriteBufferManager(resources.writeBuffers())
                 .setWriteBufferSize(4L << 20)
+                .setMaxBytesForLevelBase(FIRST_LEVEL_BYTES)
+                .setTargetFileSizeBase(FIRST_LEVEL_BYTES)
+                .setTargetFileSizeMultiplier(2)
                 .setArenaBlockSize(RocksResources.ARENA_BLOCK_BYTES)
                 .setMaxOpenFiles(64)
                 .setKeepLogFileNum(2)
