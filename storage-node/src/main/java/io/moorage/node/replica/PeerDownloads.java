@@ -113,10 +113,12 @@ final class PeerDownloads {
         try {
             DurableFiles.deleteTree(directory);
             Files.createDirectories(directory);
-            long bytes = 0;
+            long bytes = checkpoint.getFilesList().stream()
+                    .mapToLong(CheckpointFile::getSize)
+                    .sum();
+            LOG.info("group {}: copying a state of {} bytes from {}", group, bytes, address);
             for (CheckpointFile file : checkpoint.getFilesList()) {
                 copyFile(stub, checkpoint, file, directory);
-                bytes += file.getSize();
             }
             LOG.info(
                     "group {}: copied the state at log index {} from {}: {} files, {} bytes",

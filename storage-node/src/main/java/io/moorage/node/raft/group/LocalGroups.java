@@ -123,7 +123,10 @@ public final class LocalGroups implements AutoCloseable {
         client.takeSnapshot(group).whenComplete((reply, failure) -> {
             if (failure != null || !reply.isSuccess()) {
                 Object cause = failure != null ? failure : reply.getException();
-                LOG.warn("group {}: no snapshot was taken; the log is kept until the next one: {}", group, cause);
+                LOG.warn(
+                        "group {}: no snapshot was taken; the log is kept until the next one: {}",
+                        group,
+                        String.valueOf(cause));
             }
         });
     }
