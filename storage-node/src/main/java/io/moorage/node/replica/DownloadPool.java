@@ -12,17 +12,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Runs the downloads of extents for all replicas of a node, which take turns. Four run at a time, three while clients use the node,
- * and one under a heavy load. That leaves room for their requests, and healing still advances under any load. Thread-safe.
+ * Runs the downloads of extents for all replicas of a node, which take turns. Four run at a time, and one under a heavy load.
+ * That leaves room for the requests of clients, and healing still advances under any load. Thread-safe.
  */
 @NullMarked
 public final class DownloadPool {
     public static final int MAX_DOWNLOADS = 4;
 
     private static final long PERIOD_NANOS = 1_000_000_000;
-
-    /** The operator and the mover alone stay below this. */
-    private static final int BUSY_REQUESTS_PER_SECOND = 20;
 
     /** One request of a client may count several times: as a command, as a read, and for each extent. */
     private static final int HEAVY_REQUESTS_PER_SECOND = 1000;
@@ -127,11 +124,7 @@ public final class DownloadPool {
         long elapsedNanos = nanoTime.getAsLong() - periodStartNanos;
         if (elapsedNanos >= PERIOD_NANOS) {
             double perSecond = requests.sumThenReset() * 1e9 / elapsedNanos;
-            if (perSecond >= HEAVY_REQUESTS_PER_SECOND) {
-                maxWorkers = 1;
-            } else {
-                maxWorkers = perSecond >= BUSY_REQUESTS_PER_SECOND ? MAX_DOWNLOADS - 1 : MAX_DOWNLOADS;
-            }
+            maxWorkers = perSecond >= HEAVY_REQUESTS_PER_SECOND ? 1 : MAX_DOWNLOADS;
             periodStartNanos += elapsedNanos;
         }
         return maxWorkers;

@@ -49,8 +49,8 @@ class DownloadPoolTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"50, 3", "500, 3", "1000, 1"})
-    void fewerDownloadsRunWhileClientsUseTheNode(int requests, int downloads) {
+    @CsvSource({"50, 4", "999, 4", "1000, 1"})
+    void oneDownloadRunsUnderAHeavyLoad(int requests, int downloads) {
         pool.noteRequests(requests);
         nowNanos += 1_000_000_000;
         pool.wake(queue("a", 6));
