@@ -18,16 +18,17 @@ OBJECT_BYTES = 4096
 class Probe:
     """Runs inside a `with` block, for a limited time. A put counts from when it was due, so a stall delays all puts that it covers."""
 
-    def __init__(self, store: Store, seconds: float) -> None:
+    def __init__(self, store: Store, seconds: float, delay: float = 0) -> None:
         self.latencies: list[float] = []
         self.failures = 0
         self._store = store
+        self._delay = delay
         self._count = int(seconds * RATE)
         self._has_ended = threading.Event()
         self._threads = [threading.Thread(target=self._put, args=(i,)) for i in range(CONNECTIONS)]
 
     def __enter__(self) -> Self:
-        self._began = time.monotonic()
+        self._began = time.monotonic() + self._delay
         for thread in self._threads:
             thread.start()
         return self

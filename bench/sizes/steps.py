@@ -17,9 +17,9 @@ from comparison import BenchError
 from comparison.rows import MIB
 
 from .probe import Probe
-from .stores import GRACE_SECONDS, LARGE, Cluster, Store, Work, wait_until, work_of
+from .stores import GRACE_SECONDS, LARGE, Cluster, Store, Work, wait_until, work_of, work_of_threads
 
-STEPS = ("fill", "idle", "fsck", "read", "backup", "heal", "delete")
+STEPS = ("fill", "idle", "fsck", "read", "backup", "heal", "thin", "delete")
 FILES_PER_DIRECTORY = 1000
 FILES_BEFORE_KILL = 30_000
 SAMPLE_FILES = 100_000
@@ -27,6 +27,13 @@ FILE_BYTES = 64
 # An extent of the generator has one page for its header, and one for its bytes. A hole leaves the header.
 PAGE_BYTES = 4096
 HEALING_TURN_SECONDS = 10
+# The command's own JVM starts on the same cores as the store.
+COMMAND_START_SECONDS = 5
+# As in the idle store, puts count only after a round in which a new process compiles their code.
+WARM_SECONDS = 10
+# Fewer give no p99.
+MIN_PUTS = 500
+LONG_GRACE_SECONDS = 12 * 3600
 # No step is expected to take longer for each file.
 MAX_SECONDS_PER_FILE = 0.01
 
@@ -39,6 +46,7 @@ class Steps:
         self.figures = figures
         self.is_started = False
         self.cpu_per_put = 0.0
+        self.remaining_files = files
 
     def note(self, name: str, value: float) -> None:
         self.figures[name] = value
@@ -50,18 +58,31 @@ class Steps:
         most = max(0, self.files - FILES_BEFORE_KILL)
         for first, end, how, name in ((0, most, signal.SIGTERM, "a clean stop"), (most, self.files, signal.SIGKILL, "a kill")):
             self.store.fill(first, end, how)
-            self.store.evict()
-            self.store.start()
-            self.await_health()
-            work = sum(map(work_of, self.store.node_pids()), Work())
-            self.note(f"start after {name}: CPU, s", work.cpu_seconds)
-            self.note(f"start after {name}: calls to read", work.read_calls)
-            self.note(f"start after {name}: bytes read, MiB", work.read_bytes / MIB)
-            self.store.stop(signal.SIGTERM)
+            self.measure_start(f"start after {name}")
+
+    def measure_start(self, name: str) -> None:
+        """Compactions that the earlier writes have made due may run during a start, which does not wait for them. They are noted apart."""
+        self.note(f"{name}: Raft log, MiB", sum(path.stat().st_size for path in self.store.files("log_*")) / MIB)
+        self.store.evict()
+        self.store.start()
+        self.await_health()
+        pids = self.store.node_pids()
+        compactions = sum((work_of_threads(pid, "rocksdb:low") for pid in pids), Work())
+        work = sum(map(work_of, pids), Work()) - compactions
+        self.note(f"{name}: CPU, s", work.cpu_seconds)
+        self.note(f"{name}: calls to read", work.read_calls)
+        self.note(f"{name}: bytes read, MiB", work.read_bytes / MIB)
+        self.note(f"{name}: bytes read by compactions, MiB", compactions.read_bytes / MIB)
+        self.store.stop(signal.SIGTERM)
 
     def is_healthy(self) -> bool:
+        """A store that fills its disk is degraded for that reason alone."""
         status = json.loads(self.store.run("status", "--json"))
-        return status["status"] == "Ready" and all(node["missingExtents"] == 0 for node in status["nodes"])
+        return (
+            (status["status"] == "Ready" or (status["status"] == "Degraded" and bool(status["spaceWarning"])))
+            and all(volume["status"]["phase"] == "Ready" for volume in status["volumes"])
+            and all(node["missingExtents"] == 0 for node in status["nodes"])
+        )
 
     def await_health(self) -> None:
         wait_until("the store is ready", self.is_healthy, pause=2)
@@ -87,9 +108,9 @@ class Steps:
         self.note("p99 of puts in an idle store, ms", probe.p99_ms())
 
     def measure(self, name: str, files: Callable[[], float], action: Callable[[], object]) -> None:
-        """Notes the cost of an action without that of the puts, which run beside its beginning."""
+        """Notes the cost of an action without that of the puts, which run beside it once its command has started."""
         began, before = time.monotonic(), self.store.work().cpu_seconds
-        with Probe(self.store, self.seconds) as probe:
+        with Probe(self.store, self.seconds, COMMAND_START_SECONDS) as probe:
             action()
         used = self.store.work().cpu_seconds - before - self.cpu_per_put * len(probe.latencies)
         self.note(f"{name}: CPU for each file, µs", 1e6 * used / files())
@@ -98,8 +119,9 @@ class Steps:
 
     def note_puts(self, name: str, *probes: Probe) -> None:
         probes[0].latencies = [latency for probe in probes for latency in probe.latencies]
-        self.note(f"{name}: p99 of puts, ms", probes[0].p99_ms())
-        self.note(f"{name}: puts that failed", sum(probe.failures for probe in probes))
+        if len(probes[0].latencies) >= MIN_PUTS:
+            self.note(f"{name}: p99 of puts, ms", probes[0].p99_ms())
+            self.note(f"{name}: puts that failed", sum(probe.failures for probe in probes))
 
     def fsck(self) -> None:
         self.measure("fsck --quick", lambda: self.files, lambda: self.store.run("fsck", "--quick", LARGE))
@@ -135,6 +157,8 @@ class Steps:
         disk = store.replace_disk()
         began, before = time.monotonic(), store.work().cpu_seconds
         wait_until("the first extent is back", lambda: store.extent_bytes(disk) > 0)
+        with Probe(store, WARM_SECONDS) as first:
+            first.join()
         whole = 2 * PAGE_BYTES * self.files
         healed = {False: 0, True: 0}
         probes: list[Probe] = []
@@ -147,7 +171,7 @@ class Steps:
             probes.append(probe)
         if probes:
             self.note("healing: rate beside the puts, % of that without", 100 * healed[True] / healed[False])
-        puts = sum(len(probe.latencies) for probe in probes)
+        puts = sum(len(probe.latencies) for probe in (first, *probes))
         wait_until("all extents are back", lambda: store.extent_bytes(disk) >= whole, self.files * MAX_SECONDS_PER_FILE, 2)
         self.await_health()
         used = store.work().cpu_seconds - before - self.cpu_per_put * puts
@@ -156,15 +180,26 @@ class Steps:
         if probes:
             self.note_puts("healing", *probes)
 
-    def delete(self) -> None:
-        """Deletes every second file over S3, and then the others with `rm -r`. Kills the store after each, before it has freed all."""
+    def thin(self) -> None:
+        """Deletes every second file over S3, and kills the store before it has freed all."""
         half = self.files // 2
         used = self.store.extent_bytes()
-        copies = len(self.store.node_pids())
+        deleted_bytes = half * len(self.store.node_pids()) * PAGE_BYTES
         self.measure("deleting every second file", lambda: half, self.delete_every_second)
-        self.await_freeing("every second file", used - 0.95 * half * copies * PAGE_BYTES)
+        self.remaining_files -= half
+        self.await_freeing("every second file", used - 0.95 * deleted_bytes)
+        wait_until("the rest is free", lambda: self.store.extent_bytes() <= used - 0.995 * deleted_bytes, pause=2)
+
+    def delete(self) -> None:
+        """Deletes all files under a long grace, so that the cost of `rm -r` has no part of the freeing, which a kill precedes."""
+        used = self.store.extent_bytes()
+        self.store.stop(signal.SIGTERM)
+        self.store.set_grace(LONG_GRACE_SECONDS)
+        self.store.start()
+        self.await_health()
         self.probe_alone()
-        self.measure("rm -r", lambda: half, lambda: self.store.run("rm", "-r", "-f", f"{LARGE}:"))
+        self.measure("rm -r", lambda: self.remaining_files, lambda: self.store.run("rm", "-r", "-f", f"{LARGE}:"))
+        self.store.set_grace(GRACE_SECONDS)
         self.await_freeing("all files", 0.05 * used)
 
     def delete_every_second(self) -> None:
@@ -182,10 +217,11 @@ class Steps:
         deleted = time.monotonic()
         self.store.stop(signal.SIGKILL)
         self.store.start()
+        with Probe(self.store, WARM_SECONDS) as first:
+            first.join()
         time.sleep(max(0, deleted + GRACE_SECONDS - time.monotonic()))
         with Probe(self.store, self.seconds) as probe:
             limit = GRACE_SECONDS + self.files * MAX_SECONDS_PER_FILE
             wait_until("95% are free", lambda: self.store.extent_bytes() <= at_most, limit, 1)
         self.note(f"freeing {name}: time after the grace, s", time.monotonic() - deleted - GRACE_SECONDS)
-        if probe.latencies:
-            self.note_puts(f"freeing {name}", probe)
+        self.note_puts(f"freeing {name}", probe)

@@ -39,18 +39,28 @@ class Work:
             self.cpu_seconds + other.cpu_seconds, self.read_calls + other.read_calls, self.read_bytes + other.read_bytes
         )
 
+    def __sub__(self, other: "Work") -> "Work":
+        return self + Work(-other.cpu_seconds, -other.read_calls, -other.read_bytes)
 
-def work_of(pid: int) -> Work:
-    def ticks(stat: str) -> int:
-        return sum(map(int, stat.rpartition(")")[2].split()[11:13]))
 
-    used = ticks(Path(f"/proc/{pid}/stat").read_text())
+def counted_in(task: Path) -> Work:
+    ticks = sum(map(int, (task / "stat").read_text().rpartition(")")[2].split()[11:13]))
+    counts = dict(line.split(": ") for line in (task / "io").read_text().splitlines())
+    return Work(ticks / TICKS, int(counts["syscr"]), int(counts["rchar"]))
+
+
+def work_of_threads(pid: int, name: str) -> Work:
+    """Returns the work of the running threads that have this in their names."""
+    work = Work()
     for thread in Path(f"/proc/{pid}/task").iterdir():
         with contextlib.suppress(OSError):
-            stat = (thread / "stat").read_text()
-            used -= ticks(stat) if "CompilerThre" in stat else 0
-    counts = dict(line.split(": ") for line in Path(f"/proc/{pid}/io").read_text().splitlines())
-    return Work(used / TICKS, int(counts["syscr"]), int(counts["rchar"]))
+            if name in (thread / "comm").read_text():
+                work += counted_in(thread)
+    return work
+
+
+def work_of(pid: int) -> Work:
+    return counted_in(Path(f"/proc/{pid}")) - work_of_threads(pid, "CompilerThre")
 
 
 def wait_until(what: str, holds: Callable[[], object], seconds: float = START_SECONDS, pause: float = 0.2) -> None:
@@ -77,8 +87,12 @@ class Store(ABC):
         self.environment = {name: value for name, value in os.environ.items() if name not in FOREIGN_VARIABLES} | {
             **NO_METADATA,
             "MOORAGE_DATA": str(self.data),
-            "MOORAGE_EXTENTS_READER_GRACE": f"{GRACE_SECONDS}s",
         }
+        self.set_grace(GRACE_SECONDS)
+
+    def set_grace(self, seconds: int) -> None:
+        """Takes effect at the next start."""
+        self.environment["MOORAGE_EXTENTS_READER_GRACE"] = f"{seconds}s"
 
     @abstractmethod
     def start(self) -> None:
