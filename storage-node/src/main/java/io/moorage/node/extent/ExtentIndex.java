@@ -358,7 +358,8 @@ final class ExtentIndex implements IndexNotes, AutoCloseable {
         }
     }
 
-    void flush() throws IOException {
+    @Override
+    public void flush() throws IOException {
         isFlushDue.set(false);
         db.flush();
     }

@@ -404,10 +404,11 @@ final class ExtentRecovery {
                 } else if (isKnownHere) {
                     live += bytes;
                 }
+                boolean wasFreed = freed.contains(offset) && (known == null || isPending);
                 // The index may be older than a repair or a compaction, which has written a second copy.
                 if (good
                         && !isKnownHere
-                        && !(isPending && freed.contains(offset))
+                        && !wasFreed
                         && (known == null || !isIntact(header.key(), known))
                         && (!suspect || isOnDisk(file, offset, footer))) {
                     index.put(

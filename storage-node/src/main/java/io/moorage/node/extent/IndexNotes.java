@@ -45,4 +45,7 @@ public interface IndexNotes {
 
     /** Lets the next {@link ExtentStore#reclaim} make the index durable. */
     void flushSoon();
+
+    /** Makes the index durable. */
+    void flush() throws IOException;
 }

@@ -253,6 +253,7 @@ final class ExtentReaper {
                     ExtentKey key = new ExtentKey(bytes.getLong(), bytes.getLong(), bytes.getLong());
                     released(key, lengths.of(key), version);
                 }
+                notes.flush();
                 Files.delete(file);
             }
         } catch (IOException e) {

@@ -120,6 +120,21 @@ class ExtentStoreGrowthTest {
     }
 
     @Test
+    void aKillBringsBackNoFreedExtentOfAnOpenFile() throws Exception {
+        write(0, 6);
+        for (int id = 1; id < 6; id += 2) {
+            store.free(key(id));
+        }
+        store.flush();
+        kill();
+
+        assertThat(store.find(key(1))).isEmpty();
+        store.reclaim(false);
+        assertThat(holes).hasValue(3);
+        assertReadable(0, 6, 2);
+    }
+
+    @Test
     void anIndexThatAnEarlierReleaseHasChangedIsCountedAnew() throws Exception {
         write(0, 30);
         store.free(key(29));

@@ -121,7 +121,10 @@ class ExtentReaperTest {
         Path file = directory.resolve("released");
         Files.write(
                 file, ByteBuffer.allocate(24).putLong(1).putLong(2).putLong(3).array());
+        List<Boolean> existedAtFlush = new ArrayList<>();
+        notes.onFlush = () -> existedAtFlush.add(Files.exists(file));
         reaper.load(file, key -> 100, 1);
+        assertThat(existedAtFlush).as("the marks are durable before the file goes").containsExactly(true);
         assertThat(file).as("read only once").doesNotExist();
         assertThat(reaper.releasedBytes()).isEqualTo(100);
         pass(Duration.ofMinutes(10));

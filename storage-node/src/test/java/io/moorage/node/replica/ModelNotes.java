@@ -16,6 +16,8 @@ final class ModelNotes implements IndexNotes {
     /** Keys that were read or listed. */
     long reads;
 
+    Runnable onFlush = () -> {};
+
     int size() {
         return values.size();
     }
@@ -49,5 +51,10 @@ final class ModelNotes implements IndexNotes {
     @Override
     public void flushSoon() {
         // Every write lasts.
+    }
+
+    @Override
+    public void flush() {
+        onFlush.run();
     }
 }
