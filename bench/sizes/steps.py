@@ -17,7 +17,7 @@ from comparison import BenchError
 from comparison.rows import MIB
 
 from .probe import Probe
-from .stores import GRACE_SECONDS, LARGE, Cluster, Store, Work, wait_until, work_of, work_of_threads
+from .stores import GRACE_SECONDS, LARGE, START_SECONDS, Cluster, Store, Work, wait_until, work_of, work_of_threads
 
 STEPS = ("fill", "idle", "fsck", "read", "backup", "heal", "thin", "delete")
 FILES_PER_DIRECTORY = 1000
@@ -33,7 +33,6 @@ COMMAND_START_SECONDS = 5
 WARM_SECONDS = 10
 # Fewer give no p99.
 MIN_PUTS = 500
-LONG_GRACE_SECONDS = 12 * 3600
 # No step is expected to take longer for each file.
 MAX_SECONDS_PER_FILE = 0.01
 
@@ -55,6 +54,9 @@ class Steps:
     def fill(self) -> None:
         """Each start follows directly on writes, so that it has to deal with all extents that are new."""
         self.store.directory.mkdir(parents=True)
+        # The very first start also makes the command's class archives.
+        self.store.start()
+        self.store.stop(signal.SIGTERM)
         most = max(0, self.files - FILES_BEFORE_KILL)
         for first, end, how, name in ((0, most, signal.SIGTERM, "a clean stop"), (most, self.files, signal.SIGKILL, "a kill")):
             self.store.fill(first, end, how)
@@ -187,20 +189,14 @@ class Steps:
         deleted_bytes = half * len(self.store.node_pids()) * PAGE_BYTES
         self.measure("deleting every second file", lambda: half, self.delete_every_second)
         self.remaining_files -= half
-        self.await_freeing("every second file", used - 0.95 * deleted_bytes)
+        self.await_freeing("every second file", used, used - 0.95 * deleted_bytes)
         wait_until("the rest is free", lambda: self.store.extent_bytes() <= used - 0.995 * deleted_bytes, pause=2)
 
     def delete(self) -> None:
-        """Deletes all files under a long grace, so that the cost of `rm -r` has no part of the freeing, which a kill precedes."""
+        """`rm -r` should end within the grace, so that its cost has no part of the freeing."""
         used = self.store.extent_bytes()
-        self.store.stop(signal.SIGTERM)
-        self.store.set_grace(LONG_GRACE_SECONDS)
-        self.store.start()
-        self.await_health()
-        self.probe_alone()
         self.measure("rm -r", lambda: self.remaining_files, lambda: self.store.run("rm", "-r", "-f", f"{LARGE}:"))
-        self.store.set_grace(GRACE_SECONDS)
-        self.await_freeing("all files", 0.05 * used)
+        self.await_freeing("all files", used, 0.05 * used)
 
     def delete_every_second(self) -> None:
         for first in range(0, self.files, 2 * FILES_PER_DIRECTORY):
@@ -213,13 +209,14 @@ class Steps:
             if b"<Error>" in answer:
                 raise BenchError(f"a file was not deleted: {answer[:500]!r}")
 
-    def await_freeing(self, name: str, at_most: float) -> None:
+    def await_freeing(self, name: str, used: int, at_most: float) -> None:
         deleted = time.monotonic()
         self.store.stop(signal.SIGKILL)
         self.store.start()
         with Probe(self.store, WARM_SECONDS) as first:
             first.join()
-        time.sleep(max(0, deleted + GRACE_SECONDS - time.monotonic()))
+        # A start gives back the space that was reserved for the open file, which is less than 1%.
+        wait_until("freeing begins", lambda: self.store.extent_bytes() < 0.99 * used, GRACE_SECONDS + START_SECONDS, 2)
         with Probe(self.store, self.seconds) as probe:
             limit = GRACE_SECONDS + self.files * MAX_SECONDS_PER_FILE
             wait_until("95% are free", lambda: self.store.extent_bytes() <= at_most, limit, 1)

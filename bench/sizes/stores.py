@@ -21,7 +21,8 @@ from comparison.store import NO_METADATA
 
 LARGE = "large"
 OTHER = "other"
-GRACE_SECONDS = 60
+# The default of extents.reader-grace.
+GRACE_SECONDS = 600
 START_SECONDS = 1200
 TICKS = os.sysconf("SC_CLK_TCK")
 
@@ -88,11 +89,6 @@ class Store(ABC):
             **NO_METADATA,
             "MOORAGE_DATA": str(self.data),
         }
-        self.set_grace(GRACE_SECONDS)
-
-    def set_grace(self, seconds: int) -> None:
-        """Takes effect at the next start."""
-        self.environment["MOORAGE_EXTENTS_READER_GRACE"] = f"{seconds}s"
 
     @abstractmethod
     def start(self) -> None:
