@@ -732,7 +732,7 @@ components:
     deletionCursor:
       name: X-Moorage-Cursor
       in: header
-      description: With `start`, a recursive deletion ends after 10,000 entries. If more remain, the answer has this header with the value for the next request
+      description: With `start`, a recursive deletion ends after 5,000 entries. If more remain, the answer has this header with the value for the next request
       schema: {type: string}
     session:
       name: X-Moorage-Session

@@ -11,11 +11,15 @@ import io.moorage.protocol.v1.TreeChange;
 import io.moorage.sdk.model.FileListing;
 import java.io.IOException;
 import java.util.Base64;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * Deletes a directory page by page, so it is not atomic. A request with a cursor deletes only a part, and so ends within seconds. Parts
  * are cut by pages and not by time, so that a repeated request gets the same answer.
+ *
+ * <p>From the second part on, each page is followed by a pause of its own length. That leaves half of the group's time to other writes.
  */
 @NullMarked
 final class TreeDeletion {
@@ -28,10 +32,12 @@ final class TreeDeletion {
     /** Writes to all volumes of the group wait while it applies a page. */
     private static final int PAGE_OF_A_PART = 50;
 
-    private static final int PAGES_OF_A_PART = 200;
+    private static final int PAGES_OF_A_PART = 100;
 
     /** A group remembers a limited number of pages, so a request can be repeated for longer if they are large. */
     private static final int PAGE_OF_A_WHOLE = 1000;
+
+    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private TreeDeletion() {}
 
@@ -44,6 +50,7 @@ final class TreeDeletion {
         long deleted = 0;
         boolean hasMore = true;
         for (long step = 0; hasMore && (!isPart || step < PAGES_OF_A_PART); step++) {
+            long beganNanos = System.nanoTime();
             TreeChange page;
             try {
                 page = store.deleteTree(
@@ -59,6 +66,9 @@ final class TreeDeletion {
             deleted += page.getEntries();
             after = page.getNextStartAfter();
             hasMore = page.getMore();
+            if (hasMore && cursor.startsWith(AFTER)) {
+                LockSupport.parkNanos(Math.min(System.nanoTime() - beganNanos, MAX_PAUSE_NANOS));
+            }
         }
         if (hasMore) {
             // A user who may delete but not list must not learn a name. That user's parts step over the earlier
