@@ -87,8 +87,8 @@ final class ExtentCompaction {
         this.clock = clock;
     }
 
-    /** @param spaceIsScarce give back all garbage, also of files that have little */
-    void run(boolean spaceIsScarce) throws IOException {
+    /** See {@link ExtentStore#reclaim(boolean, boolean)}. */
+    void run(boolean spaceIsScarce, boolean isFreeingMore) throws IOException {
         for (SpaceUsage.FileUsage file : usage.files()) {
             if (file.garbage() > 0) {
                 garbageSince.putIfAbsent(file.id(), clock.instant());
@@ -112,6 +112,7 @@ final class ExtentCompaction {
         deleteFiles(files.stream().filter(file -> file.live() == 0).toList());
         List<SpaceUsage.FileUsage> partly = files.stream()
                 .filter(file -> file.live() > 0 && file.garbage() > (canPunchHoles ? 0 : file.live()))
+                .filter(file -> !isFreeingMore || spaceIsScarce || hasOldGarbage(file))
                 .sorted(Comparator.comparingLong(SpaceUsage.FileUsage::garbage).reversed())
                 .toList();
         if (canPunchHoles) {

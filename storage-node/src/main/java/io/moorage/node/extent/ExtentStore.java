@@ -367,10 +367,15 @@ public final class ExtentStore implements AutoCloseable {
      * @param spaceIsScarce give back all of it, rather than leave some in the files that take new extents
      */
     public void reclaim(boolean spaceIsScarce) throws IOException {
+        reclaim(spaceIsScarce, false);
+    }
+
+    /** With {@code isFreeingMore}, holes wait for up to ten minutes. Their file may be empty by then, and is deleted much faster without them. */
+    public void reclaim(boolean spaceIsScarce, boolean isFreeingMore) throws IOException {
         try {
             recovery.advance();
         } finally {
-            compaction.run(spaceIsScarce);
+            compaction.run(spaceIsScarce, isFreeingMore);
             index.flushIfDue();
         }
     }

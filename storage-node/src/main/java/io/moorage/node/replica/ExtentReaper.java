@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +44,7 @@ import org.slf4j.LoggerFactory;
 final class ExtentReaper {
     private static final Logger LOG = LoggerFactory.getLogger(ExtentReaper.class);
     private static final int KEY_BYTES = 3 * Long.BYTES;
+    private static final int QUEUE_START_BYTES = 1 + Long.BYTES;
     private static final int PAGE = 1000;
     private static final byte MARK = 'M';
     private static final byte[] TOTALS = {'T'};
@@ -147,41 +149,54 @@ final class ExtentReaper {
      *
      * @param version of the present state
      * @param limit most extents of each kind
+     * @return whether it has met that limit
      */
-    void reap(boolean spaceIsScarce, LongSupplier version, int limit, Freeing freeing) throws IOException {
+    boolean reap(boolean spaceIsScarce, LongSupplier version, int limit, Freeing freeing) throws IOException {
         long nowMs = nowMs();
         long graceMs = options.readerGrace().toMillis();
         long shortGraceMs = Math.min(graceMs, SCARCE_GRACE.toMillis());
+        boolean hasMore = false;
         if (nowMs - startMs >= shortGraceMs) {
-            reap(RELEASED, nowMs - (spaceIsScarce ? shortGraceMs : graceMs), version, limit, freeing);
+            hasMore = reap(RELEASED, nowMs - (spaceIsScarce ? shortGraceMs : graceMs), version, limit, freeing);
         }
         if (nowMs - startMs >= graceMs) {
-            reap(UNREFERENCED, nowMs, version, limit, freeing);
+            hasMore |= reap(UNREFERENCED, nowMs, version, limit, freeing);
         }
+        return hasMore;
     }
 
-    private void reap(byte kind, long untilMs, LongSupplier version, int limit, Freeing freeing) throws IOException {
-        for (int left = limit; left > 0; left -= PAGE) {
-            List<byte[]> due = due(kind, untilMs, Math.min(left, PAGE));
-            for (byte[] queued : due) {
-                ByteBuffer buffer = ByteBuffer.wrap(queued, 1, Long.BYTES + KEY_BYTES);
-                long timeMs = buffer.getLong();
-                ExtentKey key = new ExtentKey(buffer.getLong(), buffer.getLong(), buffer.getLong());
-                Mark mark = markOf(key);
-                if (mark != null && mark.kind() == kind && mark.timeMs() == timeMs) {
-                    if (mark.version() <= version.getAsLong()) {
-                        freeing.freeIfUnreferenced(key);
-                    }
-                    forget(key, mark);
+    private boolean reap(byte kind, long untilMs, LongSupplier version, int limit, Freeing freeing) throws IOException {
+        List<byte[]> due = due(kind, untilMs, limit);
+        // In a large index, look-ups in the order of the extents share its blocks. In that of their times, each reads its own.
+        due.sort((a, b) -> Arrays.compareUnsigned(a, QUEUE_START_BYTES, a.length, b, QUEUE_START_BYTES, b.length));
+        for (byte[] queued : due) {
+            ByteBuffer buffer = ByteBuffer.wrap(queued, 1, Long.BYTES + KEY_BYTES);
+            long timeMs = buffer.getLong();
+            ExtentKey key = new ExtentKey(buffer.getLong(), buffer.getLong(), buffer.getLong());
+            Mark mark = markOf(key);
+            if (mark != null && mark.kind() == kind && mark.timeMs() == timeMs) {
+                if (mark.version() <= version.getAsLong()) {
+                    freeing.freeIfUnreferenced(key);
                 }
-            }
-            if (due.size() < PAGE) {
-                return;
+                forget(key, mark);
             }
         }
+        return due.size() == limit;
     }
 
-    private synchronized List<byte[]> due(byte kind, long untilMs, int limit) throws IOException {
+    /** Lists only the first page under the lock, for which the apply thread would wait. */
+    private List<byte[]> due(byte kind, long untilMs, int limit) throws IOException {
+        List<byte[]> page = firstDue(kind, untilMs, Math.min(limit, PAGE));
+        List<byte[]> due = new ArrayList<>(page);
+        while (page.size() == PAGE && due.size() < limit) {
+            byte[] next = Bytes.concat(page.get(PAGE - 1), new byte[1]);
+            page = notes.keys(next, queueStart(kind, untilMs + 1), Math.min(limit - due.size(), PAGE));
+            due.addAll(page);
+        }
+        return due;
+    }
+
+    private synchronized List<byte[]> firstDue(byte kind, long untilMs, int limit) throws IOException {
         long fromMs = earliestMs.get(kind);
         if (fromMs > untilMs) {
             return List.of();
@@ -232,7 +247,7 @@ final class ExtentReaper {
     }
 
     private static byte[] queueStart(byte kind, long timeMs) {
-        return ByteBuffer.allocate(1 + Long.BYTES).put(kind).putLong(timeMs).array();
+        return ByteBuffer.allocate(QUEUE_START_BYTES).put(kind).putLong(timeMs).array();
     }
 
     private static byte[] keyAfter(byte[] prefix, ExtentKey key) {

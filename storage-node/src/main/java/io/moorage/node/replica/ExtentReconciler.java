@@ -401,8 +401,8 @@ final class ExtentReconciler {
         audit.round(beginsAudit, auditRecords, awaitsReplay);
         // Before extents are freed that the state of the former inventory has.
         saveInventory();
-        reaper.reap(spaceIsScarce, this::version, MAX_FREED_AT_ONCE, this::freeIfUnreferenced);
-        extents.reclaim(spaceIsScarce);
+        boolean isFreeingMore = reaper.reap(spaceIsScarce, this::version, MAX_FREED_AT_ONCE, this::freeIfUnreferenced);
+        extents.reclaim(spaceIsScarce, isFreeingMore);
     }
 
     DownloadPool.Queue downloads() {

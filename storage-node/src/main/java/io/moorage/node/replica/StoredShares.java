@@ -33,7 +33,7 @@ interface StoredShares {
 
     void dropVolume(long volume) throws IOException;
 
-    void reclaim(boolean spaceIsScarce) throws IOException;
+    void reclaim(boolean spaceIsScarce, boolean isFreeingMore) throws IOException;
 
     /** Returns the bytes of freed extents whose space is not given back yet. */
     long garbageBytes();
@@ -85,8 +85,8 @@ interface StoredShares {
         }
 
         @Override
-        public void reclaim(boolean spaceIsScarce) throws IOException {
-            extents.reclaim(spaceIsScarce);
+        public void reclaim(boolean spaceIsScarce, boolean isFreeingMore) throws IOException {
+            extents.reclaim(spaceIsScarce, isFreeingMore);
         }
 
         @Override

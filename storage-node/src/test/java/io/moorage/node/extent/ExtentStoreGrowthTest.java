@@ -120,6 +120,22 @@ class ExtentStoreGrowthTest {
     }
 
     @Test
+    void holesWaitWhileMoreIsBeingFreedUnlessSpaceIsScarce() throws Exception {
+        write(0, 30);
+        restart();
+        for (int id = 0; id < 15; id++) {
+            store.free(key(id));
+        }
+        store.reclaim(false, true);
+        assertThat(holes).hasValue(0);
+        assertThat(store.stats().garbageBytes()).isEqualTo(5 * RECORD);
+
+        store.reclaim(true, true);
+        assertThat(holes).hasValue(5);
+        assertReadable(15, 30, 1);
+    }
+
+    @Test
     void aKillBringsBackNoFreedExtentOfAnOpenFile() throws Exception {
         write(0, 6);
         for (int id = 1; id < 6; id += 2) {

@@ -132,6 +132,21 @@ class ExtentReaperTest {
     }
 
     @Test
+    void aRoundTakesTheOldestExtentsInTheOrderOfTheirKeys() throws IOException {
+        for (int id = 3000; id > 0; id--) {
+            reaper.released(new ExtentKey(1, 2, id), 100, 1);
+            pass(Duration.ofMillis(1));
+        }
+        pass(Duration.ofMinutes(10));
+        List<ExtentKey> due = new ArrayList<>();
+
+        assertThat(reaper.reap(false, () -> 10, 2500, due::add)).isTrue();
+        assertThat(due).hasSize(2500).isSorted().startsWith(new ExtentKey(1, 2, 501));
+        assertThat(reaper.reap(false, () -> 10, 2500, due::add)).isFalse();
+        assertThat(due).hasSize(3000).doesNotHaveDuplicates();
+    }
+
+    @Test
     void extentThatIsReferencedAgainStays() throws IOException {
         reaper.released(RELEASED, 100, 1);
         assertThat(reaper.releasedBytes()).isEqualTo(100);

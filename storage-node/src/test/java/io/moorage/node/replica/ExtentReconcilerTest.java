@@ -317,7 +317,7 @@ class ExtentReconcilerTest {
         }
 
         @Override
-        public void reclaim(boolean spaceIsScarce) {}
+        public void reclaim(boolean spaceIsScarce, boolean isFreeingMore) {}
 
         @Override
         public long garbageBytes() {

@@ -146,7 +146,7 @@ final class ModelShares implements StoredShares {
     }
 
     @Override
-    public void reclaim(boolean spaceIsScarce) {
+    public void reclaim(boolean spaceIsScarce, boolean isFreeingMore) {
         // Freed files leave no garbage.
     }
 
