@@ -31,6 +31,6 @@ public final class ReplicaLimit {
                                         + " storage nodes, but "
                                         + (nodes - free) + " of " + nodes
                                         + " have no memory for another replica; raise the memory in spec.resources of the"
-                                        + " StorageCluster (1Gi for every 25 replicas of a node) or its spec.nodes, or delete such volumes"));
+                                        + " StorageCluster (1Gi for 17 replicas of a node, 2Gi for 50) or its spec.nodes, or delete such volumes"));
     }
 }

@@ -167,7 +167,8 @@ final class ExtentReaper {
 
     private boolean reap(byte kind, long untilMs, LongSupplier version, int limit, Freeing freeing) throws IOException {
         List<byte[]> due = due(kind, untilMs, limit);
-        // In a large index, look-ups in the order of the extents share its blocks. In that of their times, each reads its own.
+        // In a large index, look-ups in the order of the extents share its blocks. In that of their times, each reads
+        // its own.
         due.sort((a, b) -> Arrays.compareUnsigned(a, QUEUE_START_BYTES, a.length, b, QUEUE_START_BYTES, b.length));
         for (byte[] queued : due) {
             ByteBuffer buffer = ByteBuffer.wrap(queued, 1, Long.BYTES + KEY_BYTES);

@@ -124,7 +124,9 @@ class ExtentReaperTest {
         List<Boolean> existedAtFlush = new ArrayList<>();
         notes.onFlush = () -> existedAtFlush.add(Files.exists(file));
         reaper.load(file, key -> 100, 1);
-        assertThat(existedAtFlush).as("the marks are durable before the file goes").containsExactly(true);
+        assertThat(existedAtFlush)
+                .as("the marks are durable before the file goes")
+                .containsExactly(true);
         assertThat(file).as("read only once").doesNotExist();
         assertThat(reaper.releasedBytes()).isEqualTo(100);
         pass(Duration.ofMinutes(10));

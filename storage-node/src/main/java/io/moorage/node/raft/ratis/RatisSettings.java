@@ -1,6 +1,7 @@
 package io.moorage.node.raft.ratis;
 
 import com.google.common.primitives.Ints;
+import com.google.common.primitives.Longs;
 import io.moorage.node.config.NodeConfig;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -28,15 +29,22 @@ public final class RatisSettings {
     /** Ratis allocates this much direct memory for each replica, and requires that an entry fits. */
     private static final int WRITE_BUFFER_BYTES = MAX_ENTRY_BYTES + (64 << 10);
 
+    /** Three pools of Netty grow in chunks of up to 16 MiB, and each thread that writes extents has 1 MiB. */
+    private static final long TRANSFER_BYTES = 96 << 20;
+
     private RatisSettings() {}
 
-    /** Returns how many replicas this process has memory for, at least 1. A quarter of the direct memory is left for connections and healing. */
+    /**
+     * Returns how many replicas this process has memory for, at least 1. Connections and writes of extents get 96 MiB of the direct memory,
+     * but at least a quarter and at most half of it.
+     */
     public static int maxReplicas() {
         return maxReplicas(PlatformDependent.maxDirectMemory());
     }
 
     static int maxReplicas(long directMemoryBytes) {
-        return Math.max(1, Ints.saturatedCast(directMemoryBytes / 4 * 3 / WRITE_BUFFER_BYTES));
+        long transferBytes = Longs.constrainToRange(TRANSFER_BYTES, directMemoryBytes / 4, directMemoryBytes / 2);
+        return Math.max(1, Ints.saturatedCast((directMemoryBytes - transferBytes) / WRITE_BUFFER_BYTES));
     }
 
     /** Turns off the leak detector of the Netty copy in Ratis, which records the use of one buffer in a hundred. */
