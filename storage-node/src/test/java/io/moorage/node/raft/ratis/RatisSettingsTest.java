@@ -9,8 +9,16 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RatisSettingsTest {
+    @ParameterizedTest
+    @CsvSource({"8, 1", "102, 8", "153, 12", "204, 17", "409, 50"})
+    void replicasLeaveDirectMemoryToTransfers(long directMiB, int replicas) {
+        assertThat(RatisSettings.maxReplicas(directMiB << 20)).isEqualTo(replicas);
+    }
+
     /** By default Ratis closes its server after the process was paused for a minute, and nothing would start it again. */
     @Test
     void serverSurvivesAWeekendOfSleep() throws Exception {
