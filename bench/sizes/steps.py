@@ -17,7 +17,17 @@ from comparison import BenchError
 from comparison.rows import MIB
 
 from .probe import Probe
-from .stores import GRACE_SECONDS, LARGE, START_SECONDS, Cluster, Store, Work, wait_until, work_of, work_of_threads
+from .stores import (
+    GRACE_SECONDS,
+    LARGE,
+    START_SECONDS,
+    Cluster,
+    Store,
+    Work,
+    wait_until,
+    work_of,
+    work_of_threads,
+)
 
 STEPS = ("fill", "idle", "fsck", "read", "backup", "heal", "thin", "delete")
 FILES_PER_DIRECTORY = 1000

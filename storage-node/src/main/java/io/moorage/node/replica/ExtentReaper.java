@@ -167,6 +167,10 @@ final class ExtentReaper {
 
     private boolean reap(byte kind, long untilMs, LongSupplier version, int limit, Freeing freeing) throws IOException {
         List<byte[]> due = due(kind, untilMs, limit);
+        if (due.isEmpty()) {
+            return false;
+        }
+        long lastMs = ByteBuffer.wrap(due.get(due.size() - 1)).getLong(1);
         // In a large index, look-ups in the order of the extents share its blocks. In that of their times, each reads
         // its own.
         due.sort((a, b) -> Arrays.compareUnsigned(a, QUEUE_START_BYTES, a.length, b, QUEUE_START_BYTES, b.length));
@@ -181,6 +185,10 @@ final class ExtentReaper {
                 }
                 forget(key, mark);
             }
+        }
+        synchronized (this) {
+            // Marks that were made meanwhile have later times.
+            earliestMs.put(kind, lastMs);
         }
         return due.size() == limit;
     }
