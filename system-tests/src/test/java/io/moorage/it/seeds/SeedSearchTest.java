@@ -39,6 +39,8 @@ class SeedSearchTest {
             "it needs FUSE, and a seed does not repeat its threads",
             "NemesisTest.java",
             "bench/nemesis.sh runs it",
+            "SharedMountTest.java",
+            "it makes fixed calls, and runs no random workload",
             "StoreFormatTest.java",
             "it compares the hashes of fixed seeds");
 
