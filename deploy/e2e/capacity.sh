@@ -9,8 +9,6 @@ home=$(cd "$(dirname "$0")/../.." && pwd)
 . "$home/deploy/e2e/common.sh"
 disk_gib=1
 
-reason() { get "$1" "{.status.conditions[?(@.type=='$2')].reason}"; }   # RESOURCE CONDITION
-message() { get "$1" "{.status.conditions[?(@.type=='$2')].message}"; } # RESOURCE CONDITION
 is_refused() { is "$(reason "volume/$1" Ready)" TooManyGroups; }
 is_decided() { holds "volume/$1" Ready || is_refused "$1"; }
 has_room() { is "$(condition storagecluster/main SpaceLow)" False; }

@@ -37,6 +37,8 @@ die() { printf 'FAILED: %s\n' "$*" >&2; exit 1; }
 k() { kubectl --namespace "$namespace" "$@"; }
 get() { k get "$1" --output "jsonpath=$2"; }
 condition() { get "$1" "{.status.conditions[?(@.type=='$2')].status}"; }
+reason() { get "$1" "{.status.conditions[?(@.type=='$2')].reason}"; }   # RESOURCE CONDITION
+message() { get "$1" "{.status.conditions[?(@.type=='$2')].message}"; } # RESOURCE CONDITION
 
 diagnose() { # state, events and logs for a reader who has only this output
   echo; echo "the step that failed: $title"

@@ -16,7 +16,6 @@ s3() { # PATH CURL-ARGUMENTS: prints the status
 stores() { is "$(s3 "$1" '-T /work/object -H x-amz-server-side-encryption:AES256')" 200; } # PATH
 reads() { is "$(s3 "$1")" 200 && in_client 'cmp /tmp/answer /work/object'; }                # PATH
 is_refused() { [[ $(s3 "$1") == [45]* ]] && in_client 'grep -qi key /tmp/answer'; }         # PATH
-reason() { get "$1" "{.status.conditions[?(@.type=='$2')].reason}"; }                       # RESOURCE CONDITION
 has_reason() { is "$(reason "$1" "$2")" "$3"; }
 has_key() { k get secret main-s3-default-key; }
 
