@@ -148,7 +148,21 @@ final class ExtentCompaction {
             // Otherwise a crash could bring back index entries of freed extents whose file is gone.
             index.flush();
         }
-        forEachFile(files, files.size() > 2, file -> store.deleteFile(file.volume(), file.file()));
+        // A file with holes takes long, but keeps the disk waiting only for one fragment at a time.
+        Map<Boolean, List<SpaceUsage.FileUsage>> byHoles =
+                files.stream().collect(Collectors.partitioningBy(this::hasHoles));
+        FileWork<SpaceUsage.FileUsage> delete =
+                file -> store.deleteFile(file.volume(), file.file(), /* mayHaveReaders= */ false);
+        try {
+            forEachFile(byHoles.get(false), false, delete);
+        } finally {
+            forEachFile(byHoles.get(true), byHoles.get(true).size() > 2, delete);
+        }
+    }
+
+    private boolean hasHoles(SpaceUsage.FileUsage file) {
+        long length = store.pathOf(file.volume(), file.file()).toFile().length();
+        return file.total() < length - length / WORTHWHILE_PART;
     }
 
     private interface FileWork<T> {
@@ -284,7 +298,7 @@ final class ExtentCompaction {
             }
         }
         index.flush();
-        store.deleteFile(file.volume(), file.file());
+        store.deleteFile(file.volume(), file.file(), /* mayHaveReaders= */ true);
         LOG.info(
                 "rewrote extent file {} of volume {}: {} of {} bytes were live",
                 file.file(),

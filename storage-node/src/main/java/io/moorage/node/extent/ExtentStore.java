@@ -448,10 +448,15 @@ public final class ExtentStore implements AutoCloseable {
         }
     }
 
-    void deleteFile(long volume, long file) throws IOException {
+    /** @param mayHaveReaders whether extents were moved out of the file just now, so that their readers still need its bytes */
+    void deleteFile(long volume, long file, boolean mayHaveReaders) throws IOException {
         Path path = pathOf(volume, file);
         openFiles.forget(path);
-        Files.deleteIfExists(path);
+        if (mayHaveReaders) {
+            Files.deleteIfExists(path);
+        } else {
+            GradualDeletion.delete(path);
+        }
         index.deleteFile(new SpaceUsage.FileId(volume, file));
     }
 

@@ -1,0 +1,32 @@
+package io.moorage.node.extent;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import org.jspecify.annotations.NullMarked;
+
+/** Deletes a large file in steps. A disk that discards 256 MiB at once keeps the syncs of all other files waiting for 0.1 s. */
+@NullMarked
+final class GradualDeletion {
+    private static final long STEP_BYTES = 2 << 20;
+
+    private GradualDeletion() {}
+
+    /** The name goes first, so a crash leaves no shortened file. Whoever still has the file open loses its bytes. */
+    static void delete(Path path) throws IOException {
+        try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
+            boolean hasOtherNames =
+                    !path.getFileSystem().supportedFileAttributeViews().contains("unix")
+                            || (int) Files.getAttribute(path, "unix:nlink") > 1;
+            Files.delete(path);
+            for (long size = file.size() - STEP_BYTES; size > 0 && !hasOtherNames; size -= STEP_BYTES) {
+                file.truncate(size);
+            }
+        } catch (NoSuchFileException e) {
+            // Its volume was deleted meanwhile.
+        }
+    }
+}
