@@ -1,11 +1,13 @@
 """The measurements on one store of one size. Each step leaves the store running, except `fill`."""
 
 import base64
+import contextlib
 import hashlib
 import json
 import os
 import shutil
 import signal
+import subprocess
 import sys
 import time
 from collections.abc import Callable
@@ -33,6 +35,8 @@ STEPS = ("fill", "idle", "fsck", "read", "backup", "heal", "thin", "delete")
 FILES_PER_DIRECTORY = 1000
 FILES_BEFORE_KILL = 30_000
 SAMPLE_FILES = 100_000
+SAMPLE_SECONDS = 70
+DELETE_ALL = ("rm", "-r", "-f", f"{LARGE}:")
 FILE_BYTES = 64
 # An extent of the generator has one page for its header, and one for its bytes. A hole leaves the header.
 PAGE_BYTES = 4096
@@ -55,7 +59,6 @@ class Steps:
         self.figures = figures
         self.is_started = False
         self.cpu_per_put = 0.0
-        self.remaining_files = files
 
     def note(self, name: str, value: float) -> None:
         self.figures[name] = value
@@ -198,15 +201,28 @@ class Steps:
         used = self.store.extent_bytes()
         deleted_bytes = half * len(self.store.node_pids()) * PAGE_BYTES
         self.measure("deleting every second file", lambda: half, self.delete_every_second)
-        self.remaining_files -= half
         self.await_freeing("every second file", used, used - 0.95 * deleted_bytes)
         wait_until("the rest is free", lambda: self.store.extent_bytes() <= used - 0.995 * deleted_bytes, pause=2)
 
     def delete(self) -> None:
-        """`rm -r` should end within the grace, so that its cost has no part of the freeing."""
         used = self.store.extent_bytes()
-        self.measure("rm -r", lambda: self.remaining_files, lambda: self.store.run("rm", "-r", "-f", f"{LARGE}:"))
+        self.delete_sample()
+        self.store.run(*DELETE_ALL)
         self.await_freeing("all files", used, 0.05 * used)
+
+    def delete_sample(self) -> None:
+        """Stops `rm -r` long before the grace ends, so that its cost has no part of the freeing."""
+
+        def begin() -> None:
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                self.store.run(*DELETE_ALL, seconds=SAMPLE_SECONDS)
+
+        before = self.count_files()
+        self.measure("rm -r", lambda: before - self.count_files(), begin)
+
+    def count_files(self) -> int:
+        volume = json.loads(self.store.rest("GET", f"/storage/volumes/{LARGE}"))
+        return int(volume["usage"]["entries"])
 
     def delete_every_second(self) -> None:
         for first in range(0, self.files, 2 * FILES_PER_DIRECTORY):

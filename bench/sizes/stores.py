@@ -110,9 +110,15 @@ class Store(ABC):
     def work(self) -> Work:
         return sum(map(work_of, self.pids().values()), Work())
 
-    def run(self, *arguments: str) -> str:
+    def run(self, *arguments: str, seconds: float | None = None) -> str:
         done = subprocess.run(
-            (self.launcher, *arguments), env=self.environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+            (self.launcher, *arguments),
+            env=self.environment,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            check=False,
+            timeout=seconds,
         )
         if done.returncode != 0:
             raise BenchError(f"moorage {' '.join(arguments)} ended with status {done.returncode}: {(done.stdout + done.stderr)[-2000:]}")
