@@ -31,6 +31,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.StampedLock;
@@ -75,6 +76,8 @@ public final class Replica {
     private final ReplicaLifecycle lifecycle = new ReplicaLifecycle();
     private final OperationRate rate = new OperationRate(System::nanoTime);
     private final ApplyWaiters waiters = new ApplyWaiters(MAX_APPLY_PAUSE);
+    private final NameLeases nameLeases =
+            new NameLeases(System::nanoTime, ThreadLocalRandom.current().nextLong());
 
     private final StampedLock stateLock = new StampedLock();
 
@@ -175,6 +178,7 @@ public final class Replica {
         if (outcome.divergence() != null) {
             throw new IOException("this replica's state differs from its leader's: " + outcome.divergence());
         }
+        nameLeases.applied(term, batch, outcome);
         waiters.applied(store.position().version(), outcome.changedVolumes());
         return outcome;
     }
@@ -188,6 +192,10 @@ public final class Replica {
     /** Whether log entries may be applied: false after {@link #halt} and {@link #close}. */
     public boolean canApply() {
         return lifecycle.state().compareTo(State.HALTED) < 0;
+    }
+
+    public NameLeases nameLeases() {
+        return nameLeases;
     }
 
     public ApplyWaiters waiters() {
@@ -345,6 +353,7 @@ public final class Replica {
                 opened.close();
             }
         }
+        nameLeases.forgetAll();
         waiters.wakeAll();
     }
 

@@ -6,6 +6,7 @@ import io.grpc.stub.StreamObserver;
 import io.moorage.node.disk.DiskSpace;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.raft.RaftHost;
+import io.moorage.node.replica.NameLeases;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.HistoryReader;
@@ -33,6 +34,7 @@ import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.ListVersionsRequest;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.ListVolumesResponse;
+import io.moorage.protocol.v1.NameLease;
 import io.moorage.protocol.v1.ReadConcern;
 import io.moorage.protocol.v1.ReadContentsRequest;
 import io.moorage.protocol.v1.ReadContentsResponse;
@@ -41,6 +43,8 @@ import io.moorage.protocol.v1.ReadHistoryResponse;
 import io.moorage.protocol.v1.ReadLeaseRequest;
 import io.moorage.protocol.v1.ReadLeaseResponse;
 import io.moorage.protocol.v1.ReadTreeRequest;
+import io.moorage.protocol.v1.ReadTreeResponse;
+import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.StatRequest;
 import io.moorage.protocol.v1.StatResponse;
 import io.moorage.protocol.v1.StoreServiceGrpc;
@@ -52,6 +56,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -151,10 +156,18 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                 space.requireRoomForEntry();
             }
         }
+        NameLeases leases = raft.replica(group).nameLeases();
         return raft.proposer(group)
                 .propose(request.getCommand(), deadline)
+                .thenCompose(result -> after(leases.nanosUntilAnswer(result), result))
                 .thenApply(result -> Answer.newBuilder()
                         .setSubmit(SubmitResponse.newBuilder().setResult(result)));
+    }
+
+    private static CompletableFuture<Result> after(long nanos, Result result) {
+        return nanos == 0
+                ? CompletableFuture.completedFuture(result)
+                : new CompletableFuture<Result>().completeOnTimeout(result, nanos, TimeUnit.NANOSECONDS);
     }
 
     /** Clients repeat a command that is refused here until their deadline, so a short restore only delays them. */
@@ -170,11 +183,26 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
     }
 
     private CompletableFuture<Answer.Builder> readTree(ReadTreeRequest request, long deadline) {
-        return read(
-                request.getGroupId(),
-                request.getConcern(),
-                deadline,
-                view -> Answer.newBuilder().setReadTree(view.readTree(request)));
+        Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
+        NameLeases leases = replica.nameLeases();
+        // Nobody waits for the steps of a restore, so they could not wait for a lease.
+        Optional<NameLease> lease = replica.store().restoringVolumes().contains(request.getVolumeId())
+                ? Optional.empty()
+                : leases.grant(request);
+        ReadConcern concern = leases.isConfirmedFor(request.getCall())
+                ? request.getConcern().toBuilder()
+                        .setConsistency(Consistency.CONSISTENCY_EVENTUAL)
+                        .build()
+                : request.getConcern();
+        long beganNanos = System.nanoTime();
+        return read(request.getGroupId(), concern, deadline, view -> {
+            if (concern.getConsistency() == Consistency.CONSISTENCY_STRONG) {
+                leases.confirmed(beganNanos);
+            }
+            ReadTreeResponse.Builder response = view.readTree(request).toBuilder();
+            lease.ifPresent(granted -> response.getResponseBuilder().setNameLease(granted));
+            return Answer.newBuilder().setReadTree(response);
+        });
     }
 
     private CompletableFuture<Answer.Builder> readLease(ReadLeaseRequest request, long deadline) {

@@ -20,6 +20,7 @@ import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.Result;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -38,13 +39,14 @@ final class ApplyContext {
     /** Lease time, see {@link GroupStore.Position}. */
     long leaseMs;
 
-    /** For the {@link GroupStore.ApplyOutcome}, as are the next four. */
+    /** For the {@link GroupStore.ApplyOutcome}, as are the next five. */
     final List<ExtentRef> referenced = new ArrayList<>();
 
     final List<ExtentRef> released = new ArrayList<>();
     final List<ExtentCopy> copies = new ArrayList<>();
     final List<Long> droppedVolumes = new ArrayList<>();
     final Set<Long> changedVolumes = new TreeSet<>();
+    final Set<GroupStore.NameChange> changedNames = new LinkedHashSet<>();
 
     /** Version of the command that is being applied. */
     long version;

@@ -8,6 +8,7 @@ import io.moorage.node.store.HardLinks.Arrival;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.MountValidator;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.command.Versions;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.FileModes;
@@ -70,6 +71,9 @@ final class FileTree {
 
         /** Null unless the directory itself was deleted. */
         private @Nullable Cause removal;
+
+        /** 0 until it is known. */
+        private long id;
 
         Unsettled(String child) {
             this.child = child;
@@ -380,7 +384,13 @@ final class FileTree {
             context.links.removed(volume, key, old);
         }
         if (!Keys.isHidden(keyBytes)) {
-            unsettle(volume, TreePaths.parent(key)).child = key;
+            Unsettled parent = unsettle(volume, TreePaths.parent(key));
+            parent.child = key;
+            if (parent.id == 0) {
+                parent.id = idOfParent(volume, key);
+            }
+            context.changedNames.add(new GroupStore.NameChange(
+                    (int) (context.version % Versions.MAX_BATCH), volume.id, parent.id, old != null));
             if (now == null && TreePaths.isDirectory(key) && TreePaths.isPath(key)) {
                 // Deleting a version removes a directory whatever it has.
                 unsettle(volume, key).removal = Cause.DELETED;
@@ -408,10 +418,15 @@ final class FileTree {
             change.setFileVersion(HardLinks.fileVersion(old));
         }
         if (changesName(old, now) && change.getFileId() != 0) {
-            String parent = TreePaths.parent(change.getKey());
             change.setReplacedFileId(now == null ? 0 : FileIndex.idOf(old))
-                    .setParentId(parent.isEmpty() ? TreePaths.ROOT_ID : FileIndex.idOf(get(volume, parent)));
+                    .setParentId(idOfParent(volume, change.getKey()));
         }
+    }
+
+    /** Returns 0 if the directory has no entry. */
+    private long idOfParent(VolumeState volume, String key) {
+        String parent = TreePaths.parent(key);
+        return parent.isEmpty() ? TreePaths.ROOT_ID : FileIndex.idOf(get(volume, parent));
     }
 
     /** Updates the directories that the command has changed, the deepest first. Cannot fail. */

@@ -129,6 +129,7 @@ public final class GroupStore implements AutoCloseable {
      * @param copies extents that replicas have to copy from another group
      * @param droppedVolumes ids of volumes that were deleted, with all their extents
      * @param changedVolumes ids of volumes with new records in their change feeds
+     * @param changedNames the directories of mountable volumes in which names have changed
      * @param divergence how this replica's state differs from the leader's, after which it must stop; null if it does not
      */
     public record ApplyOutcome(
@@ -138,7 +139,16 @@ public final class GroupStore implements AutoCloseable {
             List<ExtentCopy> copies,
             List<Long> droppedVolumes,
             Set<Long> changedVolumes,
+            Set<NameChange> changedNames,
             String divergence) {}
+
+    /**
+     * A change of the names in one directory.
+     *
+     * @param command the place of its command in the log entry
+     * @param isRemoval whether a name has lost its file; otherwise one was added
+     */
+    public record NameChange(int command, long volumeId, long directoryId, boolean isRemoval) {}
 
     /**
      * A reference from the state to an extent in extent files.
@@ -266,7 +276,7 @@ public final class GroupStore implements AutoCloseable {
     /** @param unreadable ordinals of the commands that are refused because they need {@link LostContent}; gains the next such one */
     private ApplyOutcome apply(long term, long index, CommandBatch batch, Set<Integer> unreadable) {
         if (index <= position.index()) {
-            return new ApplyOutcome(List.of(), List.of(), List.of(), List.of(), List.of(), Set.of(), null);
+            return new ApplyOutcome(List.of(), List.of(), List.of(), List.of(), List.of(), Set.of(), Set.of(), null);
         }
         Invariant.check(
                 batch.getCommandsCount() <= Versions.MAX_BATCH, "batch has %d commands", batch.getCommandsCount());
@@ -319,6 +329,7 @@ public final class GroupStore implements AutoCloseable {
                     context.copies,
                     context.droppedVolumes,
                     context.changedVolumes,
+                    context.changedNames,
                     divergence);
         } catch (RuntimeException e) {
             // Volumes, sessions and leases in memory may have half of the changes; the store has none.
