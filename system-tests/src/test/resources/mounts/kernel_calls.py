@@ -51,6 +51,19 @@ def sendfile():
     assert read(a) == expected
 
 
+def follow():
+    """The reads of a file that is changing bypass the page cache, and agree with its mappings."""
+    write(a, b"first\n")
+    with open(b, "rb", buffering=0) as reader, mmap.mmap(reader.fileno(), 0, prot=mmap.PROT_READ) as mapping:
+        assert reader.read(100) == b"first\n"
+        with open(b, "r+b", buffering=0) as file, mmap.mmap(file.fileno(), 0) as writable:
+            assert file.read(100) == b"first\n"
+            writable[:1] = b"F"
+            assert os.pread(reader.fileno(), 100, 0) == b"First\n"
+            os.pwrite(file.fileno(), b"I", 1)
+        assert mapping[:] == b"FIrst\n"
+
+
 def exclusive():
     """The second mount knows each name, which the first then removes."""
     creations = {

@@ -60,6 +60,7 @@ public final class MountDaemon implements AutoCloseable {
     /** Locks stay until their process ends, because threads may use the state directory until then. */
     private static final Queue<FileLock> LOCKS = new ConcurrentLinkedQueue<>();
 
+    private final Path stateDirectory;
     private final Path mountsDirectory;
     private final DeadMounts dead;
     private final UnixSocket listener;
@@ -75,6 +76,7 @@ public final class MountDaemon implements AutoCloseable {
     private volatile boolean closed;
 
     private MountDaemon(Path stateDirectory) throws IOException {
+        this.stateDirectory = stateDirectory;
         mountsDirectory = Files.createDirectories(stateDirectory.resolve("mounts"));
         dead = new DeadMounts(stateDirectory);
         listener = UnixSocket.listen(ControlMessage.socketIn(stateDirectory));
@@ -283,7 +285,7 @@ public final class MountDaemon implements AutoCloseable {
             if (closed) {
                 throw new MountException(Kind.UNAVAILABLE, "the daemon is stopping");
             }
-            device = new FuseDevice(connection);
+            device = new FuseDevice(connection, stateDirectory);
             ServedMount mount = new ServedMount(
                     settings,
                     offer.facts(),

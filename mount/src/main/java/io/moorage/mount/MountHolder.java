@@ -9,6 +9,7 @@ import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.control.MountStatus;
 import io.moorage.mount.linux.Descriptor;
 import io.moorage.mount.linux.KernelMounts;
+import io.moorage.mount.linux.PageRefresher;
 import io.moorage.mount.linux.UnixSocket;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.DaemonThreads;
@@ -83,6 +84,7 @@ public final class MountHolder implements AutoCloseable {
     }
 
     private final DaemonCalls daemon;
+    private final PageRefresher refresher;
     private final Listener listener;
     /** By incarnation. A mount stays after it was unmounted, until the daemon has sent its last bytes. */
     private final Map<String, Held> held = new ConcurrentHashMap<>();
@@ -94,7 +96,8 @@ public final class MountHolder implements AutoCloseable {
     private volatile boolean connected;
     private volatile boolean closed;
 
-    private MountHolder(Path stateDirectory, Listener listener) {
+    private MountHolder(Path stateDirectory, Listener listener) throws IOException {
+        this.refresher = new PageRefresher(stateDirectory);
         this.daemon = new DaemonCalls(stateDirectory);
         this.listener = listener;
     }
@@ -107,12 +110,12 @@ public final class MountHolder implements AutoCloseable {
         }
         try {
             ControlMessage.createStateDirectory(stateDirectory);
+            MountHolder holder = new MountHolder(stateDirectory, listener);
+            holder.watcher.start();
+            return holder;
         } catch (IOException e) {
             throw new MountException(Kind.FAILED, Reasons.of(e), e);
         }
-        MountHolder holder = new MountHolder(stateDirectory, listener);
-        holder.watcher.start();
-        return holder;
     }
 
     /** Waits until holder and daemon have exchanged their mounts. Until then, a new holder knows none. */
@@ -427,6 +430,7 @@ public final class MountHolder implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+        refresher.close();
         UnixSocket events = watch;
         if (events != null) {
             events.shutDown();

@@ -142,7 +142,7 @@ class MountCommandTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"sendfile", "exclusive", "direct", "locks", "idmapped"})
+    @ValueSource(strings = {"sendfile", "follow", "exclusive", "direct", "locks", "idmapped"})
     void callsThatDependOnTheCachesOfTheKernelFollowTheCluster(String check) throws Exception {
         python("kernel_calls.py", check, first.path(), second.path());
         Files.deleteIfExists(first.resolve(check));

@@ -113,11 +113,6 @@ public final class ExclusiveFiles implements MountedTree {
     }
 
     @Override
-    public void distrustCaches() {
-        // The cache is never behind the kernel.
-    }
-
-    @Override
     public FileTimestamp now() {
         return FileModes.timestamp(calls.now());
     }
@@ -134,7 +129,7 @@ public final class ExclusiveFiles implements MountedTree {
     }
 
     @Override
-    public Shown stat(Waiter waiter, long fileId, boolean toReader) {
+    public Shown stat(Waiter waiter, long fileId) {
         return calls.read(waiter, () -> cache.node(fileId).show());
     }
 
@@ -177,15 +172,14 @@ public final class ExclusiveFiles implements MountedTree {
                 openFiles.requireRoom();
                 file = names.create(caller, call);
             }
-            return new Created(
-                    file.show(), new Opened(openFiles.open(caller, file.id).number(), true));
+            return new Created(file.show(), openFiles.open(caller, file.id).number());
         });
     }
 
     @Override
     public Shown link(Caller caller, LinkCall.Builder call) {
         return calls.wasDone(caller)
-                ? stat(caller, call.getFileId(), false)
+                ? stat(caller, call.getFileId())
                 : kept.byPath(
                         caller,
                         () -> calls.change(
@@ -216,7 +210,7 @@ public final class ExclusiveFiles implements MountedTree {
     @Override
     public Shown change(Caller caller, long handle, WriteCall.Builder call, boolean dropsPrivileges) {
         return calls.wasDone(caller)
-                ? stat(caller, call.getFileId(), false)
+                ? stat(caller, call.getFileId())
                 : kept.byPath(
                         caller,
                         () -> calls.change(
@@ -226,16 +220,12 @@ public final class ExclusiveFiles implements MountedTree {
     }
 
     @Override
-    public Opened open(Caller caller, long fileId, Access access) {
+    public long open(Caller caller, long fileId, Access access) {
         return kept.byPath(
                 caller,
                 () -> calls.read(
                         caller,
-                        () -> new Opened(
-                                openFiles
-                                        .open(caller, cache.existing(fileId).id)
-                                        .number(),
-                                true)));
+                        () -> openFiles.open(caller, cache.existing(fileId).id).number()));
     }
 
     private ExclusiveHandles.Handle handle(long number) {
@@ -285,7 +275,7 @@ public final class ExclusiveFiles implements MountedTree {
             resumeWrite(caller, fileId);
         }
         try {
-            if (dropsPrivileges && stat(caller, fileId, false).stat().isPrivileged()) {
+            if (dropsPrivileges && stat(caller, fileId).stat().isPrivileged()) {
                 calls.run(
                         caller,
                         () -> writes.change(

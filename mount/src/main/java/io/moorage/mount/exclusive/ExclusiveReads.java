@@ -303,7 +303,7 @@ final class ExclusiveReads implements Listings.Source {
     }
 
     @Override
-    public @Nullable Shown confirm(long directoryId, String name, Stat listed, String key, long askedAt) {
+    public @Nullable Shown confirm(long directoryId, String name, Stat listed, long askedAt) {
         synchronized (sender) {
             Node directory = cache.peek(directoryId);
             DirectoryNames.Name known = directory == null ? null : directory.names.get(name);

@@ -95,7 +95,7 @@ final class Node {
     }
 
     Shown show() {
-        return new Shown(Stat.of(file), true, true);
+        return new Shown(Stat.of(file), true);
     }
 
     /** Fails if the cluster would refuse to change the file, or to give it another name. */

@@ -108,7 +108,6 @@ final class FeedFollower {
         inodes.ownCommits.forgetBefore(change.getCommitVersion());
         expire(change, change.getFileId());
         if (change.getParentId() != 0) {
-            freshness.changed(Freshness.ofName(change.getParentId(), change.getName()));
             expire(change, change.getParentId());
         }
     }

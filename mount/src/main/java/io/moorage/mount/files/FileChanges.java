@@ -84,9 +84,10 @@ final class FileChanges {
 
     /** A direct write also fails without a request, for a bad address or a fatal signal. */
     private boolean mayBeRollback(HandleTable.Handle handle, long size, boolean followsFailedWrite) {
+        KernelInode inKernel = handle.inode.inKernel;
         return followsFailedWrite
-                ? handle.inode.kernelSize.mayBe(size)
-                : openFiles.isDirect(handle) && handle.inode.kernelSize.isLastKnown(size);
+                ? inKernel.mayHaveHadSize(size)
+                : openFiles.isDirect(handle) && inKernel.isLastSize(size);
     }
 
     /** Applies a call that has no bytes. With {@code dropsPrivileges}, it also clears setuid and setgid, unless it sets the mode. */
@@ -112,13 +113,12 @@ final class FileChanges {
             // The time of this machine, as for writes.
             call.getFieldsBuilder().setModified(FileModes.timestamp(clock.now()));
         }
-        long askedAt = clock.nanos();
         MountResponse response = inodes.change(
                 caller, sessionFor(caller, handle), MountRequest.newBuilder().setWrite(call), payload);
         if (call.hasTruncateTo() && call.getTruncateTo() == 0) {
             openFiles.untold.allowPublishing(call.getFileId());
         }
-        return inodes.observe(Stat.of(response.getFile()), askedAt);
+        return inodes.changed(response.getFile());
     }
 
     /** Clears setuid and setgid after a write. It trusts the cached mode, because most writes come here. */
@@ -150,15 +150,11 @@ final class FileChanges {
         writeBack.drain(caller, call.getToFileId());
         call.setModified(FileModes.timestamp(clock.now()));
         long session = sessionFor(caller, target);
-        long length = RemoteErrors.unlessUnknown(
+        return RemoteErrors.unlessUnknown(
                         Errno.EOPNOTSUPP,
                         () -> inodes.change(
                                 caller, session, MountRequest.newBuilder().setCopy(call), null))
                 .getLength();
-        if (length > 0) {
-            inodes.get(call.getToFileId()).written(call.getToOffset() + length);
-        }
-        return length;
     }
 
     /** Grows a file to at least a size. A truncation would cut off what another mount has just added. */
@@ -177,7 +173,6 @@ final class FileChanges {
                 writeLastByte(caller, handle, size);
             }
         }
-        inode.written(size);
     }
 
     /** For a group before store format 12. */

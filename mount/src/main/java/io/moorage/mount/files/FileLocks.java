@@ -27,7 +27,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes flock and fcntl locks in the cluster. Locking expires the cached attributes, and so the pages; unlocking first commits the
+ * Takes flock and fcntl locks in the cluster. Locking expires the cached attributes; unlocking first commits the
  * file's writes. Thread-safe; the lock calls for one file run one at a time.
  *
  * <p>The cluster has the ranges. The daemon stores only who may hold any, so that closing a file without locks costs no call. An owner

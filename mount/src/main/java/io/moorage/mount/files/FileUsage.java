@@ -7,8 +7,6 @@ import org.jspecify.annotations.NullMarked;
 /** Counts the users of one file on this mount, and decides how long the cluster keeps the file after it has lost its name. Thread-safe. */
 @NullMarked
 final class FileUsage {
-    private static final long NEVER = Long.MIN_VALUE;
-
     /** {@link #keepsAName} leads back to {@link #NAMED} from each state. */
     private enum State {
         /** This daemon has not removed the file. A removal leads to {@link #KEPT} if the file is in use, and else to {@link #REMOVED}. */
@@ -27,23 +25,32 @@ final class FileUsage {
     @GuardedBy("this")
     private int opens;
 
-    /** Counts the renames that have replaced the file while an open of it may be under way. */
     @GuardedBy("this")
-    private int holds;
+    private int writableOpens;
+
+    @GuardedBy("this")
+    private int mappableOpens;
 
     @GuardedBy("this")
     private int removalsInFlight;
 
-    /** When the last open succeeded; {@link #NEVER} after a lock. */
+    /** When the last removal ended. */
     @GuardedBy("this")
-    private long openedAt = NEVER;
+    private long removedAt = Long.MIN_VALUE;
 
-    synchronized void countOpens(int change) {
+    synchronized void countOpens(int change, boolean isReadable, boolean isWritable) {
         opens += change;
+        writableOpens += isWritable ? change : 0;
+        mappableOpens += isReadable && isWritable ? change : 0;
     }
 
-    synchronized void countHolds(int change) {
-        holds += change;
+    /** Whether a program may be writing to the file's pages through a mapping. */
+    synchronized boolean mayBeMapped() {
+        return mappableOpens > 0;
+    }
+
+    synchronized boolean isOpenForWriting() {
+        return writableOpens > 0;
     }
 
     synchronized boolean isOpen() {
@@ -54,36 +61,25 @@ final class FileUsage {
         return opens == 1;
     }
 
-    synchronized void opened(long time) {
-        openedAt = time;
-    }
-
-    /** The holder of a lock must see all earlier writes, so the state of the last open no longer suffices. */
-    synchronized void locked() {
-        openedAt = NEVER;
-    }
-
-    /** Whether the file is open, and has been opened after a time and not locked since. */
-    synchronized boolean isOpenedSince(long time) {
-        return opens > 0 && openedAt > time;
-    }
-
     /** Begins an unlink. Returns whether the file is in use, so that the cluster must keep it. Later opens wait for the outcome. */
     synchronized boolean beginRemoval() {
         removalsInFlight++;
-        state = isInUse() || mayNeedRelease() ? State.KEPT : State.REMOVED;
-        return isInUse();
+        state = isOpen() || mayNeedRelease() ? State.KEPT : State.REMOVED;
+        return isOpen();
     }
 
-    synchronized void endRemoval() {
+    synchronized void endRemoval(long time) {
+        removedAt = time;
         removalsInFlight--;
         notifyAll();
     }
 
+    /** Returns when this mount last ended a removal of one of the file's names. */
     @SuppressWarnings("GuardedBy") // The waiter evaluates the condition under this lock.
-    synchronized void awaitRemovals(Waiter waiter) {
+    synchronized long awaitRemovals(Waiter waiter) {
         waiter.waitsFor("the removal of the file");
         waiter.await(this, () -> removalsInFlight == 0);
+        return removedAt;
     }
 
     /** Whether this mount has removed the file, and no program has it open. */
@@ -107,16 +103,11 @@ final class FileUsage {
 
     /** Returns true, once, when the cluster need not keep the unlinked file any longer. */
     synchronized boolean takeRelease() {
-        if (!mayNeedRelease() || isInUse() || removalsInFlight > 0) {
+        if (!mayNeedRelease() || isOpen() || removalsInFlight > 0) {
             return false;
         }
         state = state == State.KEPT ? State.REMOVED : State.NAMED;
         return true;
-    }
-
-    @GuardedBy("this")
-    private boolean isInUse() {
-        return opens > 0 || holds > 0;
     }
 
     @GuardedBy("this")

@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Decides whether a cached answer may be used instead of asking. Times are of {@link MountClock#nanos}. Thread-safe.
+ * Decides whether the cached attributes of a file may be used instead of asking. Times are of {@link MountClock#nanos}. Thread-safe.
  *
  * <p>An answer is fresh if nothing is known to have changed since it was asked for. That counts for 30 s while the change feed is
  * followed, and else for 0.25 s. Changes are noted by hash, in a table of fixed size: a collision costs a call, and a change that
@@ -22,13 +22,13 @@ final class Freshness {
     private final AtomicLongArray changedAt = new AtomicLongArray(STRIPES);
     private final MountClock clock;
     private final boolean immutable;
-    private volatile long allChangedAt;
+    private final long startedAt;
     private volatile long feedSince = Long.MAX_VALUE;
     private volatile long feedUntil;
 
     Freshness(MountClock clock, boolean immutable) {
         this.clock = clock;
-        this.allChangedAt = clock.nanos();
+        this.startedAt = clock.nanos();
         this.immutable = immutable;
     }
 
@@ -36,35 +36,23 @@ final class Freshness {
         return (int) ((id * 0x9E3779B97F4A7C15L) >>> 32) & (STRIPES - 1);
     }
 
-    static int ofName(long directory, String name) {
-        return ofFile(directory * 0x1_0000_01B3L + name.hashCode());
-    }
-
-    boolean isFresh(int stripe, long askedAt) {
-        return isFresh(stripe, askedAt, true);
-    }
-
-    boolean isFresh(int stripe, long askedAt, boolean isInFeed) {
+    boolean isFresh(long fileId, long askedAt, boolean isInFeed) {
         long now = clock.nanos();
-        if (askedAt <= changedAt.get(stripe) || askedAt <= allChangedAt || askedAt > now) {
+        if (askedAt <= changedAt.get(ofFile(fileId)) || askedAt <= startedAt || askedAt > now) {
             return false;
         }
         boolean followed = isInFeed && askedAt > feedSince && now < feedUntil;
         return immutable || now - askedAt < (followed ? WITH_FEED_NANOS : WITHOUT_FEED_NANOS);
     }
 
-    void changed(int stripe) {
-        changedAt.accumulateAndGet(stripe, clock.nanos(), Math::max);
+    void changed(long fileId) {
+        changedAt.accumulateAndGet(ofFile(fileId), clock.nanos(), Math::max);
     }
 
     /** Notes a change by this mount. Returns the time at which its answer counts as asked: after it, unless another change came between. */
-    long changedHere(int stripe, long askedAt) {
+    long changedHere(long fileId, long askedAt) {
         long now = clock.nanos();
-        return changedAt.getAndAccumulate(stripe, now, Math::max) < askedAt ? now + 1 : askedAt;
-    }
-
-    void allChanged() {
-        allChangedAt = clock.nanos();
+        return changedAt.getAndAccumulate(ofFile(fileId), now, Math::max) < askedAt ? now + 1 : askedAt;
     }
 
     /** The feed will report all changes from now on. */

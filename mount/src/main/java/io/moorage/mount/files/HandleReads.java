@@ -2,22 +2,26 @@ package io.moorage.mount.files;
 
 import com.google.protobuf.ByteString;
 import io.moorage.mount.budget.BufferPool;
+import io.moorage.mount.linux.Errno;
+import io.moorage.mount.linux.PageRefresh.StoredByte;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.ReadCall;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Reads bytes for open files: from their {@link ReadAhead}, or else from the cluster. Thread-safe.
+ * Reads bytes for open files: from {@link OpenCopies}, from their {@link ReadAhead}, or else from the cluster. Thread-safe.
  *
  * <p>While the attributes of a file are {@linkplain Freshness fresh}, a read names their version, and the API server need not ask the home
- * group. Those bytes are as recent as the pages that the kernel keeps. A lock ends the freshness, and a read with O_DIRECT names no version.
+ * group. Otherwise the read uses no cache, and renews the attributes. A lock ends the freshness, and O_DIRECT names no version.
  */
 @NullMarked
 final class HandleReads {
@@ -27,40 +31,97 @@ final class HandleReads {
     private final MountContext mount;
     private final Inodes inodes;
     private final WriteBack writeBack;
+    private final OpenCopies copies;
 
-    HandleReads(MountContext mount, Inodes inodes, WriteBack writeBack) {
+    HandleReads(MountContext mount, Inodes inodes, WriteBack writeBack, OpenCopies copies) {
         this.mount = mount;
         this.inodes = inodes;
         this.writeBack = writeBack;
+        this.copies = copies;
     }
 
     /** Asks the cluster for the file of a new handle. */
-    MountedFile askAtOpen(Waiter waiter, HandleTable.Handle handle) {
-        Inode inode = handle.inode;
+    MountedFile askAtOpen(Waiter waiter, Inode inode, boolean isReadable) {
         Stat known = inode.statIfKnown();
-        if (handle.writable
-                || known == null
-                || known.size() == 0
-                || known.size() > SMALL_FILE_BYTES
-                || inode.hasPages()) {
-            return inodes.ask(waiter, inode);
-        }
-        return fetch(waiter, inode, range(0, SMALL_FILE_BYTES), (response, body) -> {
-                    long generation = inode.generation();
-                    boolean current = !writeBack.isDirty(inode.id())
-                            && inode.stat().version() == response.getFile().getVersion();
-                    Segment segment = current && response.getLength() > 0
-                            ? handle.readAhead.startWith((int) response.getLength(), generation)
-                            : null;
-                    if (segment != null) {
-                        try {
-                            segment.fill(body);
-                        } finally {
-                            segment.end();
-                        }
-                    }
-                })
+        boolean wantsCopy = isReadable
+                && (known == null || known.size() <= SMALL_FILE_BYTES)
+                && !(mount.isImmutable() && inode.inKernel.pageRequests() > 0);
+        return wantsCopy ? fetchCopy(waiter, inode) : ask(waiter, inode);
+    }
+
+    /** Asks the cluster for an open file, and renews its copy if it has one. */
+    MountedFile ask(Waiter waiter, Inode inode) {
+        return copies.statOf(inode.id()) != null ? fetchCopy(waiter, inode) : inodes.ask(waiter, inode);
+    }
+
+    private MountedFile fetchCopy(Waiter waiter, Inode inode) {
+        return fetch(
+                        waiter,
+                        inode,
+                        range(0, SMALL_FILE_BYTES),
+                        (response, body) -> copies.keep(inode, Stat.of(response.getFile()), smallBody(response, body)))
                 .getFile();
+    }
+
+    /** Returns one byte of a file; none if unsent writes change it, or if it cannot be read. */
+    Optional<StoredByte> byteAt(Waiter waiter, Inode inode, long offset) {
+        if (writeBack.affects(inode, offset, 1)) {
+            return Optional.empty();
+        }
+        ByteBuffer found = ByteBuffer.allocate(1);
+        Stat copied = copies.statOf(inode.id());
+        if (copied == null || copied.version() != inode.stat().version() || !copies.read(inode.id(), offset, found)) {
+            try {
+                fetch(
+                        waiter,
+                        inode,
+                        range(offset, 1),
+                        (response, body) -> smallBody(response, body).copyTo(found.clear()));
+            } catch (Errno e) {
+                if (e.number() == Errno.EINTR) {
+                    throw e;
+                }
+            }
+        }
+        return found.position() == 1 ? Optional.of(new StoredByte(offset, found.get(0))) : Optional.empty();
+    }
+
+    /** Returns the bytes that follow the response to a call for at most {@link #SMALL_FILE_BYTES}. */
+    static ByteString smallBody(MountResponse response, MountClient.Body body) throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(response.getLength(), SMALL_FILE_BYTES));
+        while (buffer.hasRemaining()) {
+            body.readSome(buffer);
+        }
+        return ByteString.copyFrom(buffer.flip());
+    }
+
+    /** Returns false if the file has no copy. The copy of a file that is gone has the last state that this mount has read. */
+    private boolean readKept(
+            Waiter waiter, Inode inode, long offset, int length, boolean direct, Consumer<List<ByteBuffer>> reply) {
+        Stat copied = copies.statOf(inode.id());
+        if (copied == null) {
+            return false;
+        }
+        try {
+            if (direct || !inodes.isFresh(inode) || inode.stat().version() != copied.version()) {
+                fetchCopy(waiter, inode);
+            }
+        } catch (Errno e) {
+            if (e.number() != Errno.ESTALE) {
+                throw e;
+            }
+        }
+        BufferPool pool = mount.budget().replies();
+        ByteBuffer buffer = pool.take(waiter);
+        try {
+            boolean isRead = copies.read(inode.id(), offset, buffer.limit(length));
+            if (isRead) {
+                reply.accept(List.of(buffer.flip()));
+            }
+            return isRead;
+        } finally {
+            pool.give(buffer);
+        }
     }
 
     /** Passes the bytes of a range to {@code reply}, in direct buffers; fewer at the end of the file. */
@@ -75,12 +136,20 @@ final class HandleReads {
         if (writeBack.affects(inode, offset, length)) {
             writeBack.drain(waiter, inode.id());
         }
-        if (handle.readAhead.read(waiter, sourceOf(inode), offset, length, reply)) {
+        if (readKept(waiter, inode, offset, length, direct, reply)) {
+            return;
+        }
+        boolean isFresh = inodes.isFresh(inode);
+        if (isFresh && !direct && offset >= inode.stat().size()) {
+            reply.accept(List.of());
+            return;
+        }
+        if (isFresh && handle.readAhead.read(waiter, sourceOf(inode), offset, length, reply)) {
             return;
         }
         BufferPool pool = mount.budget().replies();
         ReadCall.Builder call = range(offset, length);
-        if (!direct && inodes.isFresh(inode)) {
+        if (isFresh && !direct) {
             call.setKnownVersion(inode.stat().version());
         }
         fetch(waiter, inode, call, (response, body) -> {
@@ -95,19 +164,6 @@ final class HandleReads {
                 pool.give(buffer);
             }
         });
-    }
-
-    /** As {@link #read}, from a copy of the whole file. */
-    void readCopy(Waiter waiter, ByteString copy, long offset, int length, Consumer<List<ByteBuffer>> reply) {
-        BufferPool pool = mount.budget().replies();
-        ByteBuffer buffer = pool.take(waiter);
-        try {
-            copy.substring((int) Math.min(offset, copy.size()), (int) Math.min(offset + length, copy.size()))
-                    .copyTo(buffer);
-            reply.accept(List.of(buffer.flip()));
-        } finally {
-            pool.give(buffer);
-        }
     }
 
     private ReadAhead.Source sourceOf(Inode inode) {

@@ -37,6 +37,8 @@ final class HandleTable {
     /** A write that may have bypassed the page cache has failed, and the kernel may be about to truncate the file. */
     private static final long WRITE_FAILED = 8;
 
+    private static final long WRITE_ONLY = 16;
+
     /** An open file description. Its number consists of the id of the call that opened it, and its slot. */
     static final class Handle {
         final long number;
@@ -81,12 +83,16 @@ final class HandleTable {
 
     private Handle load(int slot) {
         Inode inode = inodes.pin(slots.get(slot, FILE_ID));
-        inode.usage.countOpens(1);
         boolean writable = (slots.get(slot, FLAGS) & WRITABLE) != 0;
+        inode.usage.countOpens(1, isReadable(slot), writable);
         Handle handle = new Handle(slots.key(slot), inode, writable, new ReadAhead(budget.segments(), budget.clock()));
         handles.put(handle.number, handle);
         budget.openFiles().incrementAndGet();
         return handle;
+    }
+
+    private boolean isReadable(int slot) {
+        return (slots.get(slot, FLAGS) & WRITE_ONLY) == 0;
     }
 
     void requireRoom() {
@@ -107,7 +113,12 @@ final class HandleTable {
         requireRoom();
         int slot = slots.allocate();
         slots.put(slot, FILE_ID, fileId);
-        slots.put(slot, FLAGS, (access.writable() ? WRITABLE : 0) | (access.direct() ? DIRECT : 0));
+        slots.put(
+                slot,
+                FLAGS,
+                (access.writable() ? WRITABLE : 0)
+                        | (access.direct() ? DIRECT : 0)
+                        | (access.readable() ? 0 : WRITE_ONLY));
         slots.put(slot, WRITE_ERROR, 0);
         slots.put(slot, SYNC_ERROR, 0);
         slots.publish(slot, prefix | slot);
@@ -133,9 +144,9 @@ final class HandleTable {
 
     synchronized void close(Handle handle) {
         if (handles.remove(handle.number) != null) {
+            handle.inode.usage.countOpens(-1, isReadable(handle.slot()), handle.writable);
             slots.free(handle.slot());
             handle.readAhead.clear();
-            handle.inode.usage.countOpens(-1);
             inodes.unpin(handle.inode);
             budget.openFiles().decrementAndGet();
         }

@@ -5,7 +5,6 @@ import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.mount.state.KeyTable;
-import io.moorage.mount.state.MountCounters.Value;
 import io.moorage.protocol.v1.FileRef;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
@@ -16,7 +15,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -26,9 +24,13 @@ final class Inodes implements Closeable {
     /** The feed does not report changes of its attributes. */
     private static final long VOLUME_ROOT_ID = 1;
 
+    /** For attributes that are not fresh, and that replace no later ones. */
+    static final long LONG_AGO = Long.MIN_VALUE;
+
     private record Pinned(Inode inode, int count) {}
 
     final OwnCommits ownCommits = new OwnCommits();
+    final CachedNames names;
 
     private final MountContext mount;
     private final MetadataCache cache;
@@ -40,17 +42,11 @@ final class Inodes implements Closeable {
 
     private final @Nullable KeyTable keys;
 
-    /** Until then the kernel may know any file by a name that the former daemon has told it. */
-    private final long inheritedNamesUntil;
-
     Inodes(MountContext mount, MetadataCache cache, Freshness freshness) throws IOException {
         this.mount = mount;
         this.cache = cache;
         this.freshness = freshness;
-        long namedAt = mount.counters().get(Value.NAMED_AT);
-        long now = mount.clock().nanos();
-        this.inheritedNamesUntil =
-                namedAt == 0 || mount.isImmutable() ? now : Math.min(namedAt, now) + KernelNames.LIFETIME_NANOS;
+        this.names = new CachedNames(mount, cache, token, freshness);
         this.keys = mount.isImmutable() ? new KeyTable(mount.directory().resolve("keys")) : null;
         if (keys != null) {
             keys.put(mount.facts().rootId(), mount.settings().directory());
@@ -63,7 +59,7 @@ final class Inodes implements Closeable {
     }
 
     private Inode cached(long id) {
-        return cache.inodes.get(new MetadataCache.FileKey(token, id), key -> new Inode(id, mount.clock()));
+        return cache.inodes.get(new MetadataCache.FileKey(token, id), key -> new Inode(id));
     }
 
     Inode pin(long id) {
@@ -134,8 +130,15 @@ final class Inodes implements Closeable {
         observeChange(mount.lease().change(waiter, session, request), askedAt);
     }
 
-    /** Takes in the answer to a change by this mount. */
-    void observeChange(MountResponse response, long askedAt) {
+    /** Returns a file that the answer to a change has described. */
+    Inode changed(MountedFile file) {
+        return observe(Stat.of(file), LONG_AGO);
+    }
+
+    /** Takes in the answer to a change by this mount. One that repeats an earlier answer may be older than what is known. */
+    void observeChange(MountResponse response, long sentAt) {
+        long askedAt = response.getCommitVersion() == 0 ? LONG_AGO : sentAt;
+        response.getFilesList().forEach(other -> observeChange(other, askedAt));
         response.getParentsList().forEach(parent -> observeChange(parent, askedAt));
         if (response.hasFile()) {
             observeChange(response.getFile(), askedAt);
@@ -143,9 +146,9 @@ final class Inodes implements Closeable {
         ownCommits.add(response);
     }
 
-    void observeChange(MountedFile file, long askedAt) {
+    private void observeChange(MountedFile file, long askedAt) {
         Stat stat = Stat.of(file);
-        long countsAsAsked = freshness.changedHere(Freshness.ofFile(stat.id()), askedAt);
+        long countsAsAsked = freshness.changedHere(stat.id(), askedAt);
         Inode inode = observe(stat, askedAt);
         if (file.getPreviousVersion() != 0) {
             inode.committed(file.getPreviousVersion(), file.getVersion());
@@ -156,7 +159,7 @@ final class Inodes implements Closeable {
     }
 
     boolean isFresh(Inode inode) {
-        return freshness.isFresh(Freshness.ofFile(inode.id()), inode.askedAt(), inode.id() != VOLUME_ROOT_ID);
+        return freshness.isFresh(inode.id(), inode.askedAt(), inode.id() != VOLUME_ROOT_ID);
     }
 
     /** Returns a file with attributes that are fresh. */
@@ -182,45 +185,14 @@ final class Inodes implements Closeable {
 
     /** Makes daemon and kernel ask again for a file. */
     void expire(long id) {
-        long now = mount.clock().nanos();
-        freshness.changed(Freshness.ofFile(id));
+        freshness.changed(id);
         Pinned open = pinned.get(id);
         Inode inode = open != null ? open.inode() : cache.inodes.getIfPresent(new MetadataCache.FileKey(token, id));
         if (inode == null) {
-            mount.expireAttributes().accept(id);
+            mount.kernel().expireAttributes(mount.nodeOf(id));
         } else {
-            inode.outdate(now);
-            inode.expireInKernel(mount.expireAttributes());
+            inode.expireInKernel(mount);
         }
-    }
-
-    /** Returns the file that last had a name, however long ago. Its id is 0 if the name did not exist. */
-    MetadataCache.@Nullable Named named(long directory, String name) {
-        return cache.names.getIfPresent(new MetadataCache.NameKey(token, directory, name));
-    }
-
-    /** Caches a directory entry that the daemon sends to the kernel. */
-    void name(long directory, String name, Inode inode, String key, long askedAt) {
-        noteNaming();
-        inode.names.named(
-                new KernelNames.Name(directory, name), key, inode.stat().otherNames() > 0);
-        remember(directory, name, inode, askedAt);
-    }
-
-    /** As {@link #name}, for a contended name, which the kernel may not cache. */
-    void nameOnce(long directory, String name, Inode inode, long askedAt) {
-        inode.names.lookedUp(new KernelNames.Name(directory, name));
-        remember(directory, name, inode, askedAt);
-    }
-
-    /** A late answer must not displace a newer one: a rename would not keep the open file that it replaces. */
-    private void remember(long directory, String name, Inode inode, long askedAt) {
-        cache.names
-                .asMap()
-                .merge(
-                        new MetadataCache.NameKey(token, directory, name),
-                        new MetadataCache.Named(inode.id(), askedAt),
-                        (known, seen) -> known.askedAt() > seen.askedAt() ? known : seen);
     }
 
     void keepCopy(MetadataCache.Copy copy) {
@@ -233,28 +205,6 @@ final class Inodes implements Closeable {
 
     MetadataCache.@Nullable Copy copyOf(long id) {
         return cache.copies.getIfPresent(new MetadataCache.FileKey(token, id));
-    }
-
-    /** See {@link KernelNames#namedAgain}. */
-    boolean nameAgain(Inode inode, KernelNames.Name name) {
-        noteNaming();
-        return inode.names.namedAgain(name);
-    }
-
-    private void noteNaming() {
-        mount.counters().set(Value.NAMED_AT, mount.clock().nanos());
-    }
-
-    /** Returns how long the kernel may still know a file by another name, in milliseconds. */
-    long otherNameLastsMs(Inode inode, KernelNames.Name name) {
-        long inherited = inheritedNamesUntil - mount.clock().nanos();
-        return inherited > 0 && !inode.names.isKnown()
-                ? TimeUnit.NANOSECONDS.toMillis(inherited) + 1
-                : inode.names.otherNameLastsMs(name);
-    }
-
-    void nameAbsent(long directory, String name) {
-        cache.names.put(new MetadataCache.NameKey(token, directory, name), new MetadataCache.Named(0, 0));
     }
 
     @Override

@@ -5,7 +5,6 @@ import io.moorage.mount.files.MountedTree.Shown;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.Waiter;
-import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.MountedFile;
 import java.io.IOException;
@@ -66,23 +65,17 @@ public final class Listings {
 
         /** Returns the attributes with which the kernel may cache a name that was listed at a time; null if it has to look it up. */
         @Nullable
-        Shown confirm(long directory, String name, Stat listed, String key, long askedAt);
+        Shown confirm(long directory, String name, Stat listed, long askedAt);
     }
 
     /**
      * The page that an open directory has fetched last.
      *
-     * @param directoryKey of the directory at that time
      * @param start the position of its first record
      * @param records null if they are in the file
      * @param next the cursor of the following page; empty after the last one
      */
-    private record Page(
-            long askedAt,
-            String directoryKey,
-            long start,
-            @Nullable ByteString records,
-            String next) {
+    private record Page(long askedAt, long start, @Nullable ByteString records, String next) {
         int bytesInMemory() {
             return records == null ? 0 : records.size();
         }
@@ -92,7 +85,7 @@ public final class Listings {
         }
 
         Page inFile() {
-            return new Page(askedAt, directoryKey, start, null, next);
+            return new Page(askedAt, start, null, next);
         }
     }
 
@@ -196,10 +189,7 @@ public final class Listings {
     private Page fetch(Waiter waiter, long directoryId, String after, long start) {
         long askedAt = clock.nanos();
         MountResponse response = source.page(waiter, directoryId, after);
-        String directoryKey = response.getFilesCount() == 0
-                ? ""
-                : TreePaths.parent(response.getFiles(0).getKey());
-        return new Page(askedAt, directoryKey, start, encode(response.getFilesList(), askedAt), response.getNext());
+        return new Page(askedAt, start, encode(response.getFilesList(), askedAt), response.getNext());
     }
 
     /** Returns false if the file has not taken the page. */
@@ -232,7 +222,7 @@ public final class Listings {
         }
     }
 
-    /** Only the names of the last page have known keys. The kernel looks the others up. */
+    /** Only the names of the last page are confirmed. The kernel looks the others up. */
     private void pass(long directoryId, @Nullable Page last, ByteBuffer records, long offset, Sink sink) {
         while (records.remaining() >= RECORD_BYTES) {
             long askedAt = records.getLong();
@@ -245,9 +235,7 @@ public final class Listings {
             records.get(name);
             Shown present = null;
             if (last != null && last.askedAt() == askedAt) {
-                String text = new String(name, StandardCharsets.UTF_8);
-                String key = last.directoryKey() + text + (stat.type() == Stat.DIRECTORY ? "/" : "");
-                present = source.confirm(directoryId, text, stat, key, askedAt);
+                present = source.confirm(directoryId, new String(name, StandardCharsets.UTF_8), stat, askedAt);
             }
             sink.add(name, stat, present, offset + records.position());
         }

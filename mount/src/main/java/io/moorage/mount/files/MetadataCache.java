@@ -15,13 +15,19 @@ public final class MetadataCache {
     private static final int BYTES_PER_NAME = 200;
     private static final int MAX_COPY_BYTES = 8 << 20;
     private static final int BYTES_PER_COPY = 600;
+    private static final int MAX_CONTENDED_NAMES = 1024;
+    private static final int MAX_LEASES = 4096;
 
     /** The mount is any object that stands for it. */
     record FileKey(Object mount, long id) {}
 
     record NameKey(Object mount, long directory, String name) {}
 
-    record Named(long id, long askedAt) {}
+    /** @param leaseId of the {@link Lease} that came with the answer; 0 if none did */
+    record Named(long id, long askedAt, long leaseId) {}
+
+    /** A NameLease of a directory, and its end. */
+    record Lease(long id, long until) {}
 
     /** A file as the lookup of a contended name has found it. The bytes are all of them, or none. */
     record Copy(MountedFile file, ByteString bytes) {}
@@ -33,6 +39,16 @@ public final class MetadataCache {
             .weigher((FileKey key, Copy copy) -> BYTES_PER_COPY
                     + 2 * copy.file().getSerializedSize()
                     + copy.bytes().size())
+            .build();
+
+    final com.google.common.cache.Cache<NameKey, Long> contended = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumSize(MAX_CONTENDED_NAMES)
+            .build();
+
+    final Cache<FileKey, Lease> leases = Caffeine.newBuilder()
+            .executor(Runnable::run)
+            .maximumSize(MAX_LEASES)
             .build();
 
     final Cache<FileKey, Inode> inodes = Caffeine.newBuilder()

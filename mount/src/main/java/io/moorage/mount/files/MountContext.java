@@ -3,6 +3,7 @@ package io.moorage.mount.files;
 import io.moorage.mount.budget.DaemonBudget;
 import io.moorage.mount.control.MountFacts;
 import io.moorage.mount.control.MountSettings;
+import io.moorage.mount.linux.FuseConnection;
 import io.moorage.mount.remote.ChangeIds;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.MountClock;
@@ -11,7 +12,6 @@ import io.moorage.mount.remote.Waiter;
 import io.moorage.mount.state.MountCounters;
 import java.nio.file.Path;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -19,7 +19,6 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param directory the mount's own part of the state directory
  * @param background waits until the daemon has finished with the mount
- * @param expireAttributes makes the kernel ask for the attributes of a file id again
  */
 @NullMarked
 public record MountContext(
@@ -32,19 +31,28 @@ public record MountContext(
         ChangeIds ids,
         MountLease lease,
         Waiter background,
-        LongConsumer expireAttributes,
+        FuseConnection kernel,
         Consumer<String> warnings) {
-    public MountClock clock() {
-        return budget.clock();
+    /** The kernel's node id of the mounted directory. All other node ids are file ids. */
+    private static final long ROOT_NODE = 1;
+
+    /** Returns the kernel's node id for a file id. It swaps two numbers, and so also returns the file id of a node. */
+    public long nodeOf(long fileId) {
+        return fileId == facts.rootId() ? ROOT_NODE : fileId == ROOT_NODE ? facts.rootId() : fileId;
     }
 
-    public boolean isReadOnly() {
-        return settings.readOnly() || !facts.readOnlyReason().isEmpty();
+    public MountClock clock() {
+        return budget.clock();
     }
 
     /** Whether an earlier state is mounted, which never changes. */
     public boolean isImmutable() {
         return facts.stateVersion() != 0;
+    }
+
+    /** Whether others can change the mounted files. */
+    public boolean isShared() {
+        return !settings.isExclusive() && !isImmutable();
     }
 
     /** Whether locks hold across mounts. They need a session, and that needs the right to write. */

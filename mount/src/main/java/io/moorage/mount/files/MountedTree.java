@@ -32,15 +32,12 @@ public interface MountedTree extends Closeable {
     long NO_HANDLE = 0;
 
     /** How a file is opened. Direct stands for O_DIRECT. */
-    record Access(boolean writable, boolean direct) {}
+    record Access(boolean readable, boolean writable, boolean direct) {}
 
-    /** Attributes for the kernel, and whether it may keep them, and the name by which it has found them. */
-    record Shown(Stat stat, boolean cacheable, boolean nameCacheable) {}
+    /** Attributes for the kernel, and whether it may cache them. */
+    record Shown(Stat stat, boolean cacheable) {}
 
-    /** A new handle, and whether the pages that the kernel has of its file are current. */
-    record Opened(long handle, boolean keepsPages) {}
-
-    record Created(Shown file, Opened opened) {}
+    record Created(Shown file, long handle) {}
 
     static Errno unknownHandle() {
         return new Errno(Errno.EIO, "an open file is unknown; the state directory must outlive its daemon");
@@ -52,16 +49,15 @@ public interface MountedTree extends Closeable {
     /** Runs once, when the kernel connects. If it fails, the mount serves no call. */
     void connect(Caller caller);
 
-    /** Must come before a reply with ESTALE, after which the kernel looks its path up again. */
-    void distrustCaches();
-
     /** Returns the time that files get now. */
     FileTimestamp now();
 
     Shown lookup(Waiter waiter, long directory, String name);
 
-    /** A reader is a call on an open file, before which the kernel checks its pages. */
-    Shown stat(Waiter waiter, long fileId, boolean toReader);
+    /** The kernel is about to walk a path again, after ESTALE. */
+    default void distrustNames() {}
+
+    Shown stat(Waiter waiter, long fileId);
 
     ByteString readLink(Waiter waiter, long fileId);
 
@@ -86,10 +82,21 @@ public interface MountedTree extends Closeable {
     /** Applies a call that has no bytes. With {@code dropsPrivileges}, it also clears setuid and setgid, unless it sets the mode. */
     Shown change(Caller caller, long handle, WriteCall.Builder call, boolean dropsPrivileges);
 
-    Opened open(Caller caller, long fileId, Access access);
+    /** Returns a handle. */
+    long open(Caller caller, long fileId, Access access);
+
+    /** Whether the file of a new handle is likely to change while it is read. */
+    default boolean isChanging(long handle) {
+        return false;
+    }
 
     /** Passes the bytes of a range to {@code reply}, in direct buffers; fewer at the end of the file. */
     void read(Caller caller, long handle, long offset, int length, boolean direct, Consumer<List<ByteBuffer>> reply);
+
+    /** As {@link #read}, for bytes that the kernel keeps in its pages. */
+    default void readPages(Caller caller, long handle, long offset, int length, Consumer<List<ByteBuffer>> reply) {
+        read(caller, handle, offset, length, false, reply);
+    }
 
     /** Returns the first offset from this one on that is in a hole, or that is not. */
     long seek(Caller caller, long handle, long offset, boolean toHole);
@@ -102,6 +109,9 @@ public interface MountedTree extends Closeable {
 
     /** The second half of a write. It succeeds also if it is interrupted after its bytes were accepted. */
     void completeWrite(Caller caller, long handle, boolean dropsPrivileges);
+
+    /** Must come before the reply to a write that has succeeded, after which the kernel's size reaches {@code end}. */
+    default void willAcknowledge(Caller caller, long handle, long end, boolean bypassesPages) {}
 
     /** Must come before the error of a write that may have bypassed the page cache. */
     void directWriteFailed(long handle);

@@ -58,13 +58,6 @@ public final class ReadAhead {
         this.pool = pool;
     }
 
-    /** Returns a segment for the start of the file, which the caller fills and ends; null if no buffer is free. */
-    synchronized @Nullable Segment startWith(int length, long generation) {
-        clear();
-        usedAt = clock.nanos();
-        return add(0, length, generation, RESERVED_BUFFERS);
-    }
-
     /** Passes the bytes of a range to {@code reply}, fewer at the end of the file. Returns false if it does not have them. */
     public boolean read(Waiter waiter, Source source, long offset, int length, Consumer<List<ByteBuffer>> reply) {
         long generation = source.generation();

@@ -3,9 +3,8 @@ package io.moorage.mount.files;
 import io.moorage.mount.files.MountedTree.Shown;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.v1.ListCall;
-import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
-import java.util.function.Function;
+import io.moorage.protocol.v1.MountedFile;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -14,21 +13,10 @@ import org.jspecify.annotations.Nullable;
 final class SharedListings implements Listings.Source {
     private final MountContext mount;
     private final Inodes inodes;
-    private final Freshness freshness;
-    private final ContendedNames contended;
-    private final Function<Inode, Shown> show;
 
-    SharedListings(
-            MountContext mount,
-            Inodes inodes,
-            Freshness freshness,
-            ContendedNames contended,
-            Function<Inode, Shown> show) {
+    SharedListings(MountContext mount, Inodes inodes) {
         this.mount = mount;
         this.inodes = inodes;
-        this.freshness = freshness;
-        this.contended = contended;
-        this.show = show;
     }
 
     @Override
@@ -37,22 +25,24 @@ final class SharedListings implements Listings.Source {
                 .setDirectory(inodes.ref(directory))
                 .setAfter(after)
                 .setLimit(Listings.PAGE_ENTRIES);
+        long askedAt = mount.clock().nanos();
         MountResponse page =
-                mount.client().call(waiter, MountRequest.newBuilder().setList(call));
-        page.getFilesList().forEach(inodes::rememberKey);
+                mount.client().call(waiter, inodes.names.newRequest().setList(call));
+        long leaseId = inodes.names.takeLease(directory, page, askedAt);
+        for (MountedFile file : page.getFilesList()) {
+            inodes.rememberKey(file);
+            if (leaseId != 0 || mount.isImmutable()) {
+                long id = inodes.observe(Stat.of(file), askedAt).id();
+                inodes.names.add(
+                        inodes.names.key(directory, file.getName()), new MetadataCache.Named(id, askedAt, leaseId));
+            }
+        }
         return page;
     }
 
+    /** The kernel may cache only the names of an earlier state. */
     @Override
-    public @Nullable Shown confirm(long directory, String name, Stat listed, String key, long askedAt) {
-        if (contended.contains(name)
-                || !freshness.isFresh(Freshness.ofFile(listed.id()), askedAt)
-                || !freshness.isFresh(Freshness.ofName(directory, name), askedAt)
-                || inodes.otherNameLastsMs(inodes.get(listed.id()), new KernelNames.Name(directory, name)) > 0) {
-            return null;
-        }
-        Inode inode = inodes.observe(listed, askedAt);
-        inodes.name(directory, name, inode, key, askedAt);
-        return show.apply(inode);
+    public @Nullable Shown confirm(long directory, String name, Stat listed, long askedAt) {
+        return mount.isImmutable() ? new Shown(listed, true) : null;
     }
 }

@@ -2,7 +2,6 @@ package io.moorage.mount.files;
 
 import com.google.protobuf.ByteString;
 import io.moorage.mount.files.MountedTree.Shown;
-import io.moorage.mount.files.ReplacedFiles.Reference;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.RemoteErrors;
 import io.moorage.mount.remote.Waiter;
@@ -14,6 +13,7 @@ import io.moorage.protocol.v1.ExtendedAttribute;
 import io.moorage.protocol.v1.FileTimestamp;
 import io.moorage.protocol.v1.LinkCall;
 import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.MoveCall;
 import io.moorage.protocol.v1.RangeLock;
 import io.moorage.protocol.v1.SeekCall;
@@ -30,26 +30,26 @@ import org.jspecify.annotations.NullMarked;
  * The file system of a mount that shares its directory with other writers. Thread-safe.
  *
  * <p>It is consistent from close to open, as NFS is: {@link #flush} returns when the bytes are committed, and {@link #open} asks the
- * cluster. Between the two, {@link Freshness} decides what may come from a cache.
+ * cluster. Between the two, {@link Freshness} decides what may come from the daemon's cache, and {@link KernelCache} keeps that of the kernel
+ * in step.
  */
 @NullMarked
 public final class VolumeFiles implements MountedTree {
     private static final int MAX_BACKGROUND_CALLS = 4;
 
     private final MountContext mount;
-    private final Freshness freshness;
     private final Inodes inodes;
     private final HandleTable openFiles;
     private final WriteBack writeBack;
-    private final SizeProbes probes;
+    private final OpenCopies copies;
     private final HandleReads reads;
+    private final KernelCache kernel;
     private final FileLocks locks;
     private final FileChanges changes;
 
     private final Namespace namespace;
     private final Publishing publishing;
     private final ReplacedFiles replaced;
-    private final OpenChecks openChecks;
     private final Listings listings;
     private final FeedFollower feed;
 
@@ -57,21 +57,19 @@ public final class VolumeFiles implements MountedTree {
     public VolumeFiles(MountContext mount, MetadataCache cache) throws IOException {
         this.mount = mount;
         Executor background = mount.budget().newShare(MAX_BACKGROUND_CALLS);
-        freshness = new Freshness(mount.clock(), mount.isImmutable());
+        Freshness freshness = new Freshness(mount.clock(), mount.isImmutable());
         inodes = new Inodes(mount, cache, freshness);
         openFiles = new HandleTable(mount, inodes);
         writeBack = new WriteBack(mount, inodes, openFiles);
-        probes = new SizeProbes(mount, inodes, writeBack);
-        reads = new HandleReads(mount, inodes, writeBack);
+        copies = new OpenCopies(mount.directory(), inodes);
+        reads = new HandleReads(mount, inodes, writeBack, copies);
+        kernel = new KernelCache(mount, writeBack, reads);
         locks = new FileLocks(mount, inodes, openFiles, writeBack, background);
         changes = new FileChanges(mount, inodes, openFiles, writeBack);
-        ContendedNames contended = new ContendedNames(mount);
-        namespace = new Namespace(mount, inodes, freshness, openFiles, contended, background);
+        namespace = new Namespace(mount, inodes, openFiles, background);
         publishing = new Publishing(inodes, namespace, openFiles, writeBack);
-        replaced = new ReplacedFiles(mount.clock(), inodes, namespace, contended);
-        openChecks = new OpenChecks(namespace, reads, probes, replaced, contended);
-        listings = new Listings(
-                mount, new SharedListings(mount, inodes, freshness, contended, inode -> show(inode, false)));
+        replaced = new ReplacedFiles(inodes, namespace);
+        listings = new Listings(mount, new SharedListings(mount, inodes));
         feed = new FeedFollower(mount, freshness, inodes);
         mount.lease().onLoss(() -> {
             locks.loseAll();
@@ -87,7 +85,6 @@ public final class VolumeFiles implements MountedTree {
             feed.tick();
         }
         writeBack.tick();
-        namespace.tick();
         locks.tick();
         openFiles.all().forEach(handle -> handle.readAhead.clearIfIdle());
     }
@@ -107,61 +104,62 @@ public final class VolumeFiles implements MountedTree {
         return listings;
     }
 
-    /** After ESTALE the kernel looks its path up again, once. These lookups must reach the cluster. */
     @Override
-    public void distrustCaches() {
-        freshness.allChanged();
-        probes.expectRetry();
+    public void distrustNames() {
+        inodes.names.distrust();
     }
 
     @Override
     public Shown lookup(Waiter waiter, long directory, String name) {
-        long arrivedAt = mount.clock().nanos();
-        Inode inode = namespace.lookup(waiter, directory, name);
-        probes.lookedUp(waiter, inode, arrivedAt);
-        return show(inode, false);
-    }
-
-    /** Returns the attributes of a file for the kernel, with its unsent writes. */
-    private Shown show(Inode inode, boolean toReader) {
-        probes.willShow(inode);
-        return inode.show(writeBack.effectOn(inode.id()), toReader);
+        return kernel.show(waiter, namespace.lookup(waiter, directory, name));
     }
 
     @Override
     public Shown change(Caller caller, long handle, WriteCall.Builder call, boolean dropsPrivileges) {
+        if (!call.hasTruncateTo()) {
+            return kernel.showAsSet(caller, apply(caller, call, dropsPrivileges));
+        }
+        copies.drop(call.getFileId());
+        return kernel.truncate(
+                inodes.get(call.getFileId()),
+                () -> handle == NO_HANDLE
+                        ? apply(caller, call, dropsPrivileges)
+                        : changes.truncate(caller, handle, call, dropsPrivileges));
+    }
+
+    private Inode apply(Caller caller, WriteCall.Builder call, boolean dropsPrivileges) {
         Inode named = inodes.get(call.getFileId());
-        Inode inode = replaced.call(
-                caller,
-                named,
-                Reference.PATH,
-                () -> call.hasTruncateTo() && handle != NO_HANDLE
-                        ? changes.truncate(caller, handle, call, dropsPrivileges)
-                        : changes.apply(caller, call, dropsPrivileges),
-                () -> replaced.change(named, call));
-        Shown shown = show(inode, false);
-        inode.kernelSize.set(shown.stat().size());
-        return shown;
+        return replaced.call(caller, named, () -> changes.apply(caller, call, dropsPrivileges), copy -> {
+            // The cluster would have dropped the effect with the file.
+            named.amend(stat -> stat.changedBy(call));
+            return named;
+        });
     }
 
     @Override
     public void grow(Caller caller, long handle, long size) {
-        changes.grow(caller, usable(handle), size);
+        HandleTable.Handle open = changing(handle);
+        changes.grow(caller, open, size);
+        kernel.willGrow(caller, open.inode, size);
     }
 
     @Override
     public void punchHole(Caller caller, long handle, long offset, long length) {
-        changes.punchHole(caller, usable(handle), offset, length);
+        changes.punchHole(caller, changing(handle), offset, length);
     }
 
     @Override
     public long copy(Caller caller, long fromHandle, long toHandle, CopyCall.Builder call) {
-        HandleTable.Handle target = openFiles.get(toHandle);
+        HandleTable.Handle target = changing(toHandle);
         openFiles.reportToWrite(target);
-        return changes.copy(
+        long length = changes.copy(
                 caller,
                 target,
                 call.setFromFileId(usable(fromHandle).inode.id()).setToFileId(target.inode.id()));
+        if (length > 0) {
+            kernel.willGrow(caller, target.inode, call.getToOffset() + length);
+        }
+        return length;
     }
 
     @Override
@@ -179,44 +177,34 @@ public final class VolumeFiles implements MountedTree {
                 .getLength();
     }
 
+    /**
+     * A file that is gone keeps its last attributes: the call has a descriptor, or follows its own lookup. A directory keeps them only if this
+     * mount has removed it, because otherwise the kernel must walk the path again.
+     */
     @Override
-    public Shown stat(Waiter waiter, long fileId, boolean toReader) {
+    public Shown stat(Waiter waiter, long fileId) {
         Inode inode = inodes.get(fileId);
-        return replaced.call(
-                waiter,
-                inode,
-                toReader ? Reference.DESCRIPTOR : Reference.EITHER,
-                () -> presentStat(waiter, inode, toReader),
-                () -> show(inode, toReader));
-    }
-
-    /** A FIFO or a working directory that this mount has removed keeps its last attributes. */
-    private Shown presentStat(Waiter waiter, Inode inode, boolean toReader) {
         try {
-            boolean isRefreshed =
-                    !toReader && probes.refresh(waiter, inode, mount.clock().nanos());
-            if (!isRefreshed && !inodes.isFresh(inode)) {
+            if (!inodes.isFresh(inode)) {
                 inodes.ask(waiter, inode);
             }
-            return show(inode, toReader);
+            return kernel.show(waiter, inode);
         } catch (Errno e) {
-            Stat last = inode.statIfKnown();
-            if (e.number() == Errno.ESTALE && last != null && inode.usage.isAbandoned()) {
-                return new Shown(last.with(last.modifiedNanos(), true), false, false);
+            Stat copied = copies.statOf(fileId);
+            Stat last = copied != null ? copied : inode.statIfKnown();
+            if (e.number() != Errno.ESTALE
+                    || last == null
+                    || (last.type() == Stat.DIRECTORY && !inode.usage.isAbandoned())) {
+                throw e;
             }
-            throw e;
+            Inode.State gone = new Inode.State(last.with(last.modifiedNanos(), true), last.size(), inode.generation());
+            return new Shown(kernel.show(waiter, inode, gone).stat(), false);
         }
     }
 
     @Override
     public ByteString readLink(Waiter waiter, long fileId) {
-        Inode inode = inodes.get(fileId);
-        return replaced.call(
-                waiter,
-                inode,
-                Reference.PATH,
-                () -> inodes.ask(waiter, inode).getLinkTarget(),
-                () -> replaced.linkTarget(inode));
+        return describe(waiter, inodes.get(fileId)).getLinkTarget();
     }
 
     @Override
@@ -225,17 +213,16 @@ public final class VolumeFiles implements MountedTree {
         if (inodes.isFresh(inode) && !inode.stat().hasExtendedAttributes()) {
             return List.of();
         }
-        return replaced.call(
-                waiter,
-                inode,
-                Reference.EITHER,
-                () -> inodes.ask(waiter, inode).getPosix().getAttributesList(),
-                () -> replaced.extendedAttributes(inode));
+        return describe(waiter, inode).getPosix().getAttributesList();
+    }
+
+    private MountedFile describe(Waiter waiter, Inode inode) {
+        return replaced.call(waiter, inode, () -> inodes.ask(waiter, inode), MetadataCache.Copy::file);
     }
 
     @Override
     public Shown make(Caller caller, CreateCall.Builder call) {
-        return show(namespace.create(caller, call), false);
+        return kernel.show(caller, namespace.create(caller, call));
     }
 
     @Override
@@ -246,14 +233,18 @@ public final class VolumeFiles implements MountedTree {
         if (call.getName().isEmpty()) {
             handle.inode.usage.mayBeKept();
         }
-        Opened opened = new Opened(handle.number, inode.keepPages());
-        return new Created(show(inode, false), opened);
+        // The cache may have evicted the inode before the handle pinned it.
+        inodes.observe(inode.stat(), inode.askedAt());
+        if (handle.inode.usage.isOpenOnce() && !caller.isResent()) {
+            handle.inode.inKernel.created();
+        }
+        return new Created(kernel.showAsSet(caller, handle.inode), handle.number);
     }
 
     @Override
     public Shown link(Caller caller, LinkCall.Builder call) {
         publishing.requireWhole(caller, call.getFileId(), /* replaces= */ false);
-        return show(namespace.link(caller, call), false);
+        return kernel.show(caller, namespace.link(caller, call));
     }
 
     @Override
@@ -263,7 +254,7 @@ public final class VolumeFiles implements MountedTree {
 
     @Override
     public void move(Caller caller, MoveCall.Builder call) {
-        MetadataCache.Named target = inodes.named(call.getToDirectoryId(), call.getToName());
+        MetadataCache.Named target = inodes.names.last(inodes.names.key(call.getToDirectoryId(), call.getToName()));
         boolean replaces = target == null || target.id() != 0;
         publishing.requireWhole(caller, call.getFromDirectoryId(), call.getFromName(), replaces);
         namespace.move(caller, call);
@@ -276,46 +267,42 @@ public final class VolumeFiles implements MountedTree {
         namespace.exchange(caller, call);
     }
 
-    /** {@link OpenChecks} says when it fails with ESTALE. */
+    /** Fails with ESTALE if the file has gone since its lookup. The kernel then looks the path up again. */
     @Override
-    public Opened open(Caller caller, long fileId, Access access) {
-        boolean mayBeInherited = openChecks.mayBeInherited(inodes.get(fileId));
+    public long open(Caller caller, long fileId, Access access) {
         if (access.writable()) {
             mount.lease().open(caller);
         }
         HandleTable.Handle handle = openFiles.open(caller, fileId, access);
         Inode inode = handle.inode;
         try {
-            openChecks.check(caller, handle, mayBeInherited);
+            inode.usage.awaitRemovals(caller);
+            replaced.call(caller, inode, () -> reads.askAtOpen(caller, inode, access.readable()), copy -> {
+                copies.keep(inode, Stat.of(copy.file()), copy.bytes());
+                return copy.file();
+            });
+            kernel.catchUp(caller, inode, /* isOpening= */ true);
         } catch (RuntimeException e) {
             release(handle.number);
             throw e;
         }
-        probes.opened(inode);
-        inode.usage.opened(mount.clock().nanos());
-        if (inode.differsFromShown()) {
-            inode.expireInKernel(mount.expireAttributes());
-        }
-        return new Opened(handle.number, inode.keepPages());
+        return handle.number;
     }
 
     @Override
     public void read(
             Caller caller, long handle, long offset, int length, boolean direct, Consumer<List<ByteBuffer>> reply) {
-        HandleTable.Handle open = usable(handle);
-        Consumer<List<ByteBuffer>> noting = parts -> {
-            long count = parts.stream().mapToLong(ByteBuffer::remaining).sum();
-            if (count < length) {
-                open.inode.kernelSize.readEnded(offset + count);
-            }
-            reply.accept(parts);
-        };
-        replaced.run(
-                caller,
-                open.inode,
-                Reference.DESCRIPTOR,
-                () -> reads.read(caller, open, offset, length, direct, noting),
-                () -> reads.readCopy(caller, replaced.bytes(open.inode), offset, length, noting));
+        reads.read(caller, usable(handle), offset, length, direct, reply);
+    }
+
+    @Override
+    public boolean isChanging(long handle) {
+        return kernel.isChanging(openFiles.get(handle).inode);
+    }
+
+    @Override
+    public void readPages(Caller caller, long handle, long offset, int length, Consumer<List<ByteBuffer>> reply) {
+        kernel.readPages(caller, usable(handle), offset, length, reply);
     }
 
     @Override
@@ -328,6 +315,7 @@ public final class VolumeFiles implements MountedTree {
         HandleTable.Handle open = openFiles.get(handle);
         writeBack.accept(caller, open, offset, data, append, !ofMapping);
         inodes.dropCopy(open.inode.id());
+        copies.drop(open.inode.id());
     }
 
     @Override
@@ -347,11 +335,28 @@ public final class VolumeFiles implements MountedTree {
     }
 
     @Override
+    public void willAcknowledge(Caller caller, long handle, long end, boolean bypassesPages) {
+        HandleTable.Handle open = openFiles.get(handle);
+        Inode inode = open.inode;
+        if (bypassesPages) {
+            kernel.willGrow(caller, inode, end);
+            if (openFiles.hasWriteFailed(open)) {
+                // This may be another part of that write.
+                inode.inKernel.writeFailed();
+            }
+        } else {
+            // The write may hold a page's lock. Its pages may be wrong, if it was an append or is refused later.
+            inode.inKernel.fillsPages(Long.MAX_VALUE, inode.generation() - 1);
+            inode.inKernel.written(end);
+        }
+    }
+
+    @Override
     public void directWriteFailed(long number) {
         HandleTable.Handle handle = openFiles.find(number);
         if (handle != null) {
             openFiles.setWriteFailed(handle, true);
-            handle.inode.kernelSize.writeFailed();
+            handle.inode.inKernel.writeFailed();
         }
     }
 
@@ -359,7 +364,7 @@ public final class VolumeFiles implements MountedTree {
     public void syncAll(Caller caller, long number) {
         HandleTable.Handle handle = openFiles.get(number);
         openFiles.setWriteFailed(handle, false);
-        handle.inode.kernelSize.synced();
+        handle.inode.inKernel.synced();
         sync(caller, number);
     }
 
@@ -401,6 +406,7 @@ public final class VolumeFiles implements MountedTree {
         if (handle != null) {
             locks.abandonHandle(handle);
             openFiles.close(handle);
+            copies.closed(handle.inode);
             namespace.releaseIfUnused(handle.inode);
         }
     }
@@ -414,7 +420,25 @@ public final class VolumeFiles implements MountedTree {
     public void setLock(Caller caller, long handle, RangeLock lock, boolean waits) {
         HandleTable.Handle open = openFiles.get(handle);
         locks.set(caller, open, lock, waits);
-        open.inode.usage.locked();
+        if (lock.getMode() == RangeLock.Mode.MODE_UNSPECIFIED) {
+            return;
+        }
+        Inode inode = open.inode;
+        try {
+            reads.ask(caller, inode);
+            kernel.catchUp(caller, inode, /* isOpening= */ false);
+        } catch (Errno e) {
+            // The lock is taken, and its holder must not see an earlier state.
+            copies.drop(inode.id());
+            kernel.dropAll(caller, inode);
+        }
+    }
+
+    /** Returns a handle through which bytes are about to change. */
+    private HandleTable.Handle changing(long number) {
+        HandleTable.Handle handle = usable(number);
+        copies.drop(handle.inode.id());
+        return handle;
     }
 
     /** Fails with EIO if the handle has lost its lease. */

@@ -122,7 +122,6 @@ final class WriteBack {
         if (cost > HARD_LIMIT_BYTES) {
             throw new Errno(Errno.ENOSPC, "the spool is full of writes that wait for the cluster");
         }
-        long end = offset + data.remaining();
         DirtyFile file = files.get(handle.inode.id());
         try {
             if (file != null && file.batches.getLast().accepts(session, append, data.remaining())) {
@@ -153,7 +152,7 @@ final class WriteBack {
         }
         // This must precede the commit, which deletes the other record of the write.
         caller.mark();
-        handle.inode.written(end);
+        handle.inode.bytesChanged();
         startIfDue(file);
     }
 
@@ -337,7 +336,7 @@ final class WriteBack {
         }
         charge(file, -file.cost);
         files.remove(file.inode.id());
-        file.inode.writesDropped();
+        file.inode.bytesChanged();
         inodes.expire(file.inode.id());
         inodes.unpin(file.inode);
         notifyAll();

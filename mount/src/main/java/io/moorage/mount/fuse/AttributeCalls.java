@@ -35,11 +35,16 @@ final class AttributeCalls {
         this.files = files;
     }
 
+    /** fuse_setattr_in */
+    static boolean truncates(FuseRequest request) {
+        return request.bytes().limit() >= FuseRequest.HEADER_BYTES + Integer.BYTES && (request.intAt(0) & SIZE) != 0;
+    }
+
     /** fuse_setattr_in. An access time is not stored. */
     MountedTree.Shown set(FuseRequest request, long file) {
         int valid = request.intAt(0);
         if ((valid & (MODE | UID | GID | SIZE | ATIME | MTIME)) == 0) {
-            return files.stat(request, file, false);
+            return files.stat(request, file);
         }
         WriteCall.Builder call = WriteCall.newBuilder().setFileId(file);
         PosixChange.Builder fields = call.getFieldsBuilder();

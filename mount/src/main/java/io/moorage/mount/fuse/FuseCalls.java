@@ -31,6 +31,7 @@ final class FuseCalls {
     private static final int COHERENT_DIRECT_IO_MINOR = 39;
 
     private static final int O_ACCMODE = 3;
+    private static final int O_RDONLY = 0;
     private static final int O_WRONLY = 1;
     private static final int O_EXCL = 0x80;
     private static final int O_APPEND = 0x400;
@@ -41,8 +42,9 @@ final class FuseCalls {
     private static final int FOPEN_DIRECT_IO = 1;
     private static final int FOPEN_KEEP_CACHE = 2;
     private static final int WRITE_CACHE = 1;
+    private static final int WRITE_LOCKOWNER = 2;
     private static final int WRITE_KILL_SUIDGID = 4;
-    private static final int GETATTR_FH = 1;
+    private static final int READ_LOCKOWNER = 2;
     private static final int RENAME_NOREPLACE = 1;
     private static final int RENAME_EXCHANGE = 2;
     private static final int SEEK_HOLE = 4;
@@ -85,32 +87,39 @@ final class FuseCalls {
         }
     }
 
-    /** Must come before the reply to a request that has failed. Asynchronous writes to a write-only file are direct too. */
-    void failed(FuseRequest request) {
-        if (request.opcode() == Opcode.WRITE
-                && (request.intAt(20) & WRITE_CACHE) == 0
-                && ((request.intAt(32) & O_DIRECT) != 0 || (request.intAt(32) & O_ACCMODE) == O_WRONLY)) {
+    /** Must come before the reply to a request that has failed. */
+    void failed(FuseRequest request, int errno) {
+        if (errno == Errno.ESTALE) {
+            files.distrustNames();
+        }
+        if (request.opcode() == Opcode.WRITE && isDirect(request)) {
             files.directWriteFailed(request.longAt(0));
         }
     }
 
-    /** Returns the body of the reply, or throws {@link Errno}. */
-    ByteBuffer answer(FuseRequest request) throws IOException {
-        try {
-            return dispatch(request, replies.fileId(request.node()));
-        } catch (Errno e) {
-            if (e.number() == Errno.ESTALE) {
-                files.distrustCaches();
-            }
-            throw e;
-        }
+    /** Whether the kernel keeps pages of a shared mount locked, or from being written back, until a request is answered. */
+    boolean holdsPages(FuseRequest request) {
+        return mount.isShared()
+                && switch (request.opcode()) {
+                    case Opcode.READ -> true;
+                    case Opcode.WRITE -> !isDirect(request);
+                    case Opcode.SETATTR -> AttributeCalls.truncates(request);
+                    default -> false;
+                };
     }
 
-    private ByteBuffer dispatch(FuseRequest request, long file) throws IOException {
+    /** fuse_write_in. Only a write that bypasses the page cache names the owner of locks ({@code fuse_send_write}). */
+    private static boolean isDirect(FuseRequest write) {
+        return (write.intAt(20) & WRITE_LOCKOWNER) != 0;
+    }
+
+    /** Returns the body of the reply, or throws {@link Errno}. */
+    ByteBuffer answer(FuseRequest request) throws IOException {
+        long file = replies.fileId(request.node());
         return switch (request.opcode()) {
             case Opcode.INIT -> Handshake.answer(request, mount, files);
             case Opcode.LOOKUP -> lookup(request, file);
-            case Opcode.GETATTR -> replies.attributes(files.stat(request, file, (request.intAt(0) & GETATTR_FH) != 0));
+            case Opcode.GETATTR -> replies.attributes(files.stat(request, file));
             case Opcode.SETATTR -> replies.attributes(attributes.set(request, file));
             case Opcode.READLINK -> files.readLink(request, file).asReadOnlyByteBuffer();
             case Opcode.SYMLINK ->
@@ -144,14 +153,7 @@ final class FuseCalls {
     /** Handles the requests whose replies have no body, and READ, which replies by itself. */
     private void run(FuseRequest request, long file) throws IOException {
         switch (request.opcode()) {
-            case Opcode.READ ->
-                files.read(
-                        request,
-                        request.longAt(0),
-                        request.longAt(8),
-                        request.intAt(16),
-                        (request.intAt(32) & O_DIRECT) != 0,
-                        request::reply);
+            case Opcode.READ -> read(request);
             case Opcode.UNLINK -> files.remove(request, file, request.nameAt(0), false);
             case Opcode.RMDIR -> files.remove(request, file, request.nameAt(0), true);
             case Opcode.RENAME -> rename(request, file, 8, 0);
@@ -225,9 +227,7 @@ final class FuseCalls {
 
     /** fuse_copy_file_range_in */
     private ByteBuffer copy(FuseRequest request) {
-        if (files.stat(request, replies.fileId(request.longAt(16)), false)
-                .stat()
-                .isPrivileged()) {
+        if (files.stat(request, replies.fileId(request.longAt(16))).stat().isPrivileged()) {
             // The kernel then copies by writes. Only those tell whether setuid and setgid must be cleared.
             throw new Errno(Errno.EOPNOTSUPP);
         }
@@ -275,7 +275,7 @@ final class FuseCalls {
             throw e.number() == Errno.EEXIST && (flags & O_EXCL) == 0 ? new Errno(Errno.ESTALE) : e;
         }
         ByteBuffer out = FuseReplies.allocate(FuseReplies.ENTRY_BYTES + 16);
-        return putOpened(replies.putEntry(out, created.file()), created.opened(), flags);
+        return putOpened(replies.putEntry(out, created.file()), created.handle(), flags);
     }
 
     /** fuse_open_in. For O_TRUNC the kernel sends SETATTR afterwards, when the name is known to be current. */
@@ -285,19 +285,39 @@ final class FuseCalls {
     }
 
     private static MountedTree.Access accessOf(int flags) {
-        return new MountedTree.Access((flags & O_ACCMODE) != 0, (flags & O_DIRECT) != 0);
+        return new MountedTree.Access(
+                (flags & O_ACCMODE) != O_WRONLY, (flags & O_ACCMODE) != O_RDONLY, (flags & O_DIRECT) != 0);
+    }
+
+    /** The kernel keeps its pages, because the daemon has dropped those that are outdated. */
+    private ByteBuffer putOpened(ByteBuffer out, long handle, int flags) {
+        return out.putLong(handle)
+                .putInt(FOPEN_KEEP_CACHE | (bypassesPages(handle, flags) ? FOPEN_DIRECT_IO : 0))
+                .clear();
     }
 
     /**
-     * On a shared mount, a file that is only written bypasses the page cache. That saves a copy, and the kernel does not split its appends
-     * at pages. An exclusive mount keeps the pages, which stay valid for later readers.
+     * On a shared mount, appends bypass the page cache: the kernel would put them at the end that it knows, and split them at pages. Other
+     * writes of a file that can be mapped use it, because writing a mapped page back would undo a write that has just bypassed it.
      */
-    private ByteBuffer putOpened(ByteBuffer out, MountedTree.Opened opened, int flags) {
-        boolean direct = (flags & O_ACCMODE) == O_WRONLY
-                && !mount.settings().isExclusive()
-                && mount.counters().get(Value.KERNEL_MINOR) >= COHERENT_DIRECT_IO_MINOR;
-        int openFlags = (direct ? FOPEN_DIRECT_IO : 0) | (opened.keepsPages() ? FOPEN_KEEP_CACHE : 0);
-        return out.putLong(opened.handle()).putInt(openFlags).clear();
+    private boolean bypassesPages(long handle, int flags) {
+        boolean keepsMappings = mount.counters().get(Value.MAPS_DIRECT_FILES) != 0;
+        return switch (flags & O_ACCMODE) {
+            case O_RDONLY -> keepsMappings && files.isChanging(handle);
+            case O_WRONLY -> mount.isShared() && mount.counters().get(Value.KERNEL_MINOR) >= COHERENT_DIRECT_IO_MINOR;
+            default -> keepsMappings && (flags & O_APPEND) != 0;
+        };
+    }
+
+    /** fuse_read_in. Only a read that bypasses the page cache names the owner of locks ({@code fuse_send_read}). */
+    private void read(FuseRequest request) {
+        long handle = request.longAt(0);
+        if ((request.intAt(20) & READ_LOCKOWNER) == 0) {
+            files.readPages(request, handle, request.longAt(8), request.intAt(16), request::reply);
+        } else {
+            boolean direct = (request.intAt(32) & O_DIRECT) != 0;
+            files.read(request, handle, request.longAt(8), request.intAt(16), direct, request::reply);
+        }
     }
 
     /** fuse_write_in */
@@ -306,6 +326,7 @@ final class FuseCalls {
         if ((request.intAt(32) & O_DSYNC) != 0) {
             files.sync(request, request.longAt(0));
         }
+        files.willAcknowledge(request, request.longAt(0), request.longAt(8) + request.intAt(16), isDirect(request));
         return FuseReplies.allocate(8).putInt(0, request.intAt(16));
     }
 

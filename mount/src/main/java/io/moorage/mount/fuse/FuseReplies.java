@@ -17,33 +17,25 @@ final class FuseReplies {
     static final ByteBuffer EMPTY = ByteBuffer.allocate(0);
     static final int ENTRY_BYTES = 128;
 
-    /** The kernel's node id of the mounted directory. All other node ids are file ids. */
-    private static final long ROOT_NODE = 1;
-
     /** Programs choose the size of their buffers by it. */
     private static final int PREFERRED_IO_BYTES = 128 * 1024;
 
     private static final int BLOCK_BYTES = 4096;
     private static final long UNLIMITED_FILES = 1L << 32;
 
-    private final long rootId;
-    private final long cacheSeconds;
-    private final boolean isImmutable;
+    private final MountContext mount;
+    private final long nameSeconds;
+    private final long attributeSeconds;
 
+    /** The kernel asks for each name of a shared mount each time. A daemon could not tell when it has forgotten one. */
     FuseReplies(MountContext mount) {
-        rootId = mount.facts().rootId();
-        cacheSeconds =
-                mount.isImmutable() ? 3600 : mount.settings().isExclusive() ? ExclusiveFiles.KERNEL_CACHE_SECONDS : 1;
-        isImmutable = mount.isImmutable();
+        this.mount = mount;
+        nameSeconds = mount.isImmutable() ? 3600 : mount.isShared() ? 0 : ExclusiveFiles.KERNEL_CACHE_SECONDS;
+        attributeSeconds = mount.isShared() ? 1 : nameSeconds;
     }
 
-    static long nodeOf(long fileId, long rootId) {
-        return fileId == rootId ? ROOT_NODE : fileId == ROOT_NODE ? rootId : fileId;
-    }
-
-    /** The translation swaps two numbers, and so is its own inverse. */
     long fileId(long node) {
-        return nodeOf(node, rootId);
+        return mount.nodeOf(node);
     }
 
     static ByteBuffer allocate(int bytes) {
@@ -57,13 +49,13 @@ final class FuseReplies {
 
     /** Returns a fuse_entry_out by which the kernel remembers that a name does not exist. */
     ByteBuffer absence() {
-        return allocate(ENTRY_BYTES).putLong(16, cacheSeconds);
+        return allocate(ENTRY_BYTES).putLong(16, nameSeconds);
     }
 
     ByteBuffer putEntry(ByteBuffer to, MountedTree.Shown shown) {
-        to.putLong(nodeOf(shown.stat().id(), rootId)).putLong(0);
-        to.putLong(shown.nameCacheable() || isImmutable ? cacheSeconds : 0)
-                .putLong(shown.cacheable() ? cacheSeconds : 0)
+        to.putLong(mount.nodeOf(shown.stat().id())).putLong(0);
+        to.putLong(nameSeconds)
+                .putLong(shown.cacheable() ? attributeSeconds : 0)
                 .putLong(0);
         return putAttributes(to, shown.stat());
     }
@@ -72,7 +64,7 @@ final class FuseReplies {
     ByteBuffer attributes(MountedTree.Shown shown) {
         return putAttributes(
                         allocate(104)
-                                .putLong(shown.cacheable() ? cacheSeconds : 0)
+                                .putLong(shown.cacheable() ? attributeSeconds : 0)
                                 .putLong(0),
                         shown.stat())
                 .flip();

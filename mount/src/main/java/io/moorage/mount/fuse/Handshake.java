@@ -34,6 +34,9 @@ final class Handshake {
     /** In that word: the mount may be bound into a user namespace, from Linux 6.12 on. Only creations have a user and a group then. */
     private static final int ALLOW_IDMAP = 1 << 8;
 
+    /** In that word: files that bypass the page cache can have shared mappings, from Linux 6.6 on. */
+    private static final int DIRECT_IO_ALLOW_MMAP = 1 << 4;
+
     /** In that word: the kernel passes sync(2) and syncfs(2) on. It offers that from protocol 7.47 on, and only if root has mounted. */
     private static final int HAS_SYNCFS = 1 << 12;
 
@@ -69,8 +72,11 @@ final class Handshake {
         out.putShort(MAX_BACKGROUND).putShort(MAX_BACKGROUND);
         out.putInt(KernelMounts.MAX_TRANSFER_BYTES).putInt(1);
         out.putShort((short) (KernelMounts.MAX_TRANSFER_BYTES / 4096)).putShort((short) 0);
-        int more = ALLOW_IDMAP | (request.intAt(4) >= SYNCFS_MINOR ? HAS_SYNCFS : 0);
-        return out.putInt((request.intAt(12) & INIT_EXT) == 0 ? 0 : more & request.intAt(16))
-                .clear();
+        int more = ALLOW_IDMAP
+                | (request.intAt(4) >= SYNCFS_MINOR ? HAS_SYNCFS : 0)
+                | (mount.isShared() ? DIRECT_IO_ALLOW_MMAP : 0);
+        int agreed = (request.intAt(12) & INIT_EXT) == 0 ? 0 : more & request.intAt(16);
+        mount.counters().set(Value.MAPS_DIRECT_FILES, agreed & DIRECT_IO_ALLOW_MMAP);
+        return out.putInt(agreed).clear();
     }
 }

@@ -53,6 +53,10 @@ final class RequestLoop {
     private final FuseCalls calls;
     private final RequestJournal journal;
     private final WorkerShare workers;
+
+    /** For the requests that a refresh of pages can wait for. Calls that wait for such a refresh must not take all their threads. */
+    private final WorkerShare pageWorkers;
+
     private final Runnable onDisconnect;
     private final Map<Long, FuseRequest> inFlight = new ConcurrentHashMap<>();
     private final Map<FuseRequest, Runnable> queued = new ConcurrentHashMap<>();
@@ -70,6 +74,7 @@ final class RequestLoop {
         this.calls = new FuseCalls(mount, files);
         this.journal = new RequestJournal(mount.directory(), mount.ids(), files::wasSpooled);
         this.workers = mount.budget().newShare(MAX_WORKERS);
+        this.pageWorkers = mount.budget().newShare(MAX_WORKERS);
         this.onDisconnect = onDisconnect;
         this.startedAt = mount.clock().nanos();
         this.metrics = new MountMetrics(registry, mount, files, this::oldestCallSeconds);
@@ -146,13 +151,17 @@ final class RequestLoop {
 
     /** Returns whether this thread is still the reader. */
     private boolean handleAsReader(FuseRequest request) {
-        if (!workers.tryEnter()) {
+        if (!workersOf(request).tryEnter()) {
             enqueue(request);
             return true;
         }
-        request.runAs(workers, () -> mount.budget().threads().execute(this::read));
+        request.runAs(workersOf(request), () -> mount.budget().threads().execute(this::read));
         handle(request);
         return !request.hasHandedOver();
+    }
+
+    private WorkerShare workersOf(FuseRequest request) {
+        return calls.holdsPages(request) ? pageWorkers : workers;
     }
 
     /** Does what needs the buffer, or the order of arrival. Returns the request if it needs an answer. */
@@ -192,11 +201,11 @@ final class RequestLoop {
     private void enqueue(FuseRequest request) {
         Runnable task = () -> {
             queued.remove(request);
-            request.runAs(workers, null);
+            request.runAs(workersOf(request), null);
             handle(request);
         };
         queued.put(request, task);
-        workers.enterAndRun(task);
+        workersOf(request).enterAndRun(task);
     }
 
     private void handle(FuseRequest request) {
@@ -225,7 +234,7 @@ final class RequestLoop {
                 "{}: {} of inode {} by process {} is slow: after {} ms it {} {}{}",
                 mount.settings().path(),
                 Opcode.nameOf(request.opcode()),
-                FuseReplies.nodeOf(request.node(), mount.facts().rootId()),
+                mount.nodeOf(request.node()),
                 request.pid(),
                 TimeUnit.NANOSECONDS.toMillis(request.ageNanos()),
                 verb,
@@ -262,7 +271,7 @@ final class RequestLoop {
     }
 
     private void fail(FuseRequest request, int errno) {
-        calls.failed(request);
+        calls.failed(request, errno);
         request.reply(errno, FuseReplies.EMPTY);
     }
 
@@ -270,7 +279,7 @@ final class RequestLoop {
     void tick() {
         inFlight.values().forEach(request -> reportIfSlow(request, "waits for"));
         queued.forEach((request, task) -> {
-            if (request.hasGivenUp() && workers.withdraw(task)) {
+            if (request.hasGivenUp() && workersOf(request).withdraw(task)) {
                 queued.remove(request);
                 handle(request);
             }

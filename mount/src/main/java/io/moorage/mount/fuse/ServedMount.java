@@ -99,7 +99,7 @@ public final class ServedMount {
                 ids,
                 new MountLease(client, clock, ids, counters, warnings),
                 Waiter.until(clock, () -> ended),
-                fileId -> device.expireAttributes(FuseReplies.nodeOf(fileId, facts.rootId())),
+                device,
                 warnings);
         files = settings.isExclusive() ? new ExclusiveFiles(mount) : new VolumeFiles(mount, shared.cache());
         requests = new RequestLoop(mount, device, files, shared.metrics(), this::finish);

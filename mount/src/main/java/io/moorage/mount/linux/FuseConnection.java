@@ -30,13 +30,15 @@ public interface FuseConnection extends AutoCloseable {
     /** Answers a request with the remaining bytes of direct buffers. */
     void reply(long unique, List<ByteBuffer> parts);
 
-    /**
-     * Makes the kernel ask for the attributes of a node before it next uses them.
-     *
-     * <p>The notifications that drop pages or names are not offered. They wait, uninterruptibly, for locks that unanswered requests hold.
-     * A daemon that is killed meanwhile can never exit, so no successor would start and answer these requests.
-     */
+    /** Makes the kernel ask for the attributes of a node before it next uses them. Never waits. */
     void expireAttributes(long node);
+
+    /**
+     * Returns when the kernel has carried out a refresh, or fails with an {@link Errno}.
+     *
+     * @param mayHaveReaders whether a program may be reading the file. The call then waits for other threads to answer those reads
+     */
+    void refresh(PageRefresh refresh, boolean mayHaveReaders);
 
     /** Asks the kernel to send all unanswered requests again. Returns false if it cannot, as before Linux 6.9. */
     boolean resend();

@@ -6,8 +6,10 @@ import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.locks.StampedLock;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 
 /** A connection through /dev/fuse. */
@@ -16,17 +18,20 @@ public final class FuseDevice implements FuseConnection {
     private static final int HEADER_BYTES = 16;
     private static final int NOTIFY_INVAL_INODE = 2;
     private static final int NOTIFY_RESEND = 7;
+    private static final long NO_PAGES = -1;
     private static final ThreadLocal<ByteBuffer> HEADER = ThreadLocal.withInitial(
             () -> ByteBuffer.allocateDirect(HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN));
 
     private final Descriptor connection;
     private final Descriptor stop;
+    private final Path stateDirectory;
     /** Keeps the number of the descriptor from being closed, and given to another mount, under a late reply. */
     private final StampedLock use = new StampedLock();
 
     /** Takes over the descriptor. */
-    public FuseDevice(Descriptor connection) throws IOException {
+    public FuseDevice(Descriptor connection, Path stateDirectory) throws IOException {
         this.connection = connection;
+        this.stateDirectory = stateDirectory;
         Libc.check(Libc.fcntl(connection.number(), Libc.F_SETFL, Libc.O_NONBLOCK), "use /dev/fuse");
         stop = new Descriptor(Libc.check(Libc.eventfd(0, Libc.O_CLOEXEC), "create an eventfd"));
     }
@@ -59,7 +64,7 @@ public final class FuseDevice implements FuseConnection {
 
     @Override
     public void reply(long unique, int errno, ByteBuffer body) {
-        write(unique, -errno, body);
+        whileOpen(() -> write(connection, unique, -errno, body));
     }
 
     @Override
@@ -85,25 +90,44 @@ public final class FuseDevice implements FuseConnection {
 
     @Override
     public void expireAttributes(long node) {
-        ByteBuffer body = ByteBuffer.allocate(24).order(ByteOrder.LITTLE_ENDIAN);
-        write(0, NOTIFY_INVAL_INODE, body.putLong(0, node).putLong(8, -1));
+        whileOpen(() -> invalidate(connection, node, NO_PAGES));
+    }
+
+    @Override
+    public void refresh(PageRefresh refresh, boolean mayHaveReaders) {
+        if (!mayHaveReaders || !PageRefresher.ask(stateDirectory, connection, refresh)) {
+            whileOpen(() -> {
+                refresh.sendTo(connection);
+                return true;
+            });
+        }
     }
 
     @Override
     public boolean resend() {
-        return write(0, NOTIFY_RESEND, ByteBuffer.allocate(0));
+        return whileOpen(() -> write(connection, 0, NOTIFY_RESEND, ByteBuffer.allocate(0)));
     }
 
-    private boolean write(long unique, int code, ByteBuffer body) {
-        int length = HEADER_BYTES + body.remaining();
-        ByteBuffer message = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
-        message.putInt(length).putInt(code).putLong(unique).put(body.duplicate());
+    private boolean whileOpen(BooleanSupplier writing) {
         long stamp = use.readLock();
         try {
-            return Libc.write(connection.number(), message.array(), length) >= 0;
+            return writing.getAsBoolean();
         } finally {
             use.unlockRead(stamp);
         }
+    }
+
+    /** Expires the attributes of a node, and drops its pages from an offset on. */
+    static boolean invalidate(Descriptor connection, long node, long from) {
+        ByteBuffer body = ByteBuffer.allocate(24).order(ByteOrder.LITTLE_ENDIAN);
+        return write(connection, 0, NOTIFY_INVAL_INODE, body.putLong(0, node).putLong(8, from));
+    }
+
+    static boolean write(Descriptor connection, long unique, int code, ByteBuffer body) {
+        int length = HEADER_BYTES + body.remaining();
+        ByteBuffer message = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
+        message.putInt(length).putInt(code).putLong(unique).put(body.duplicate());
+        return Libc.write(connection.number(), message.array(), length) >= 0;
     }
 
     private static long address(ByteBuffer direct) {

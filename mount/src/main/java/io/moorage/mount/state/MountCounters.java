@@ -22,25 +22,27 @@ public final class MountCounters {
         KERNEL_MINOR,
         /** The kernel's id of the request that was read last. */
         LAST_REQUEST,
-        /** Not 0 while the kernel may be repeating a call after ESTALE. It has a bit for each file that was looked up since, and not yet opened. */
+        /** Only former releases use it. */
         RETRIED_FILES,
         /** The number of the last record in the log of an exclusive mount. */
         LAST_RECORD,
         /** The last of those that the cluster is known to have. */
         COMMITTED_RECORD,
-        /** When the kernel was last told a name of a shared mount, by the clock of the machine; 0 if never. */
+        /** Only former releases use it. */
         NAMED_AT,
         /** The last record that an exclusive mount has taken over from a dead one, whose calls had ids of another connection. */
-        ADOPTED_RECORD
+        ADOPTED_RECORD,
+        /** Not 0 if the kernel has agreed to map files whose reads bypass its page cache. Only INIT can settle that. */
+        MAPS_DIRECT_FILES
     }
 
-    /** A long for each bit of {@link Value#RETRIED_FILES} begins here. The values have 256 bytes, and a former release has used the next 256. */
-    private static final int RETRIED_KEYS_OFFSET = 512;
+    /** Former releases use the bytes after these. */
+    private static final int VALUE_BYTES = 256;
 
     private final ByteBuffer bytes;
 
     public MountCounters(Path directory) throws IOException {
-        bytes = SlotFile.map(directory.resolve("counters"), RETRIED_KEYS_OFFSET + Long.SIZE * Long.BYTES);
+        bytes = SlotFile.map(directory.resolve("counters"), VALUE_BYTES);
         if (get(Value.FORMAT) > FORMAT) {
             throw new IOException("a newer release has written " + directory + "; run that release, or mount again");
         }
@@ -55,15 +57,6 @@ public final class MountCounters {
     @SuppressWarnings("EnumOrdinal")
     public synchronized void set(Value value, long number) {
         bytes.putLong(value.ordinal() * Long.BYTES, number);
-    }
-
-    /** Returns the digest of the key by which the file of a bit of {@link Value#RETRIED_FILES} was looked up; 0 if it is not known. */
-    public synchronized long retriedKey(int bit) {
-        return bytes.getLong(RETRIED_KEYS_OFFSET + bit * Long.BYTES);
-    }
-
-    public synchronized void setRetriedKey(int bit, long digest) {
-        bytes.putLong(RETRIED_KEYS_OFFSET + bit * Long.BYTES, digest);
     }
 
     /** Returns 1, 2, 3 and so on, across all daemons of the mount. */

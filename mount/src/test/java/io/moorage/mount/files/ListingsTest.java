@@ -25,7 +25,7 @@ class ListingsTest {
     private static final List<String> NAMES =
             IntStream.range(0, 25).mapToObj(i -> "file-" + i).toList();
 
-    private final List<String> confirmedKeys = new ArrayList<>();
+    private final List<String> confirmed = new ArrayList<>();
     private final List<String> seen = new ArrayList<>();
     private final List<Long> offsets = new ArrayList<>(List.of(Listings.FIRST_OFFSET));
 
@@ -41,8 +41,8 @@ class ListingsTest {
         }
 
         @Override
-        public @Nullable Shown confirm(long directory, String name, Stat listed, String key, long askedAt) {
-            confirmedKeys.add(key);
+        public @Nullable Shown confirm(long directory, String name, Stat listed, long askedAt) {
+            confirmed.add(name);
             return null;
         }
     };
@@ -73,10 +73,9 @@ class ListingsTest {
     }
 
     @Test
-    void confirmsEachNameWithItsKey(@TempDir Path directory) throws IOException {
+    void confirmsEachName(@TempDir Path directory) throws IOException {
         readAll(new Listings(MountClock.SYSTEM, directory, source));
-        assertThat(confirmedKeys)
-                .isEqualTo(NAMES.stream().map(name -> "d/" + name).toList());
+        assertThat(confirmed).isEqualTo(NAMES);
     }
 
     @Test

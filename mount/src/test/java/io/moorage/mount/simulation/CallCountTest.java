@@ -6,7 +6,6 @@ import static io.moorage.mount.simulation.KernelModel.O_WRONLY;
 import static io.moorage.protocol.v1.MountRequest.CallCase.CREATE;
 import static io.moorage.protocol.v1.MountRequest.CallCase.LOOKUP;
 import static io.moorage.protocol.v1.MountRequest.CallCase.POLL;
-import static io.moorage.protocol.v1.MountRequest.CallCase.STAT;
 import static io.moorage.protocol.v1.MountRequest.CallCase.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -33,7 +32,9 @@ class CallCountTest {
     void mount() throws IOException {
         world = new MountSimulation(1, StoreFormat.NEWEST, List.of(WritingWorkloads.Scratch::new));
         machine = world.machines.get(0);
-        world.cluster.put("d/large", ByteString.copyFrom(new byte[4000]));
+        for (int i = 0; i < 3; i++) {
+            world.cluster.append("d/large", ByteString.copyFrom(new byte[50_000]));
+        }
         world.cluster.onCall = calls::add;
         tick(1);
         create("d/first");
@@ -61,40 +62,56 @@ class CallCountTest {
         file.close();
     }
 
+    /** The directory is looked up once, because that answer leases its name. */
     @Test
-    void ownChangesExpireNothingAndSlowThePolls() {
+    void ownChangesSlowThePolls() {
         create("d/a");
         tick(1);
         create("d/b");
         tick(200);
         assertThat(calls)
                 .extracting(MountRequest::getCallCase)
-                .containsExactly(LOOKUP, CREATE, WRITE, POLL, LOOKUP, CREATE, WRITE);
+                .containsExactly(LOOKUP, LOOKUP, CREATE, WRITE, POLL, LOOKUP, CREATE, WRITE);
     }
 
     @Test
-    void aChangeByAnotherWriterAmongOwnOnesExpiresItsDirectory() {
+    void aLeasedNameNeedsNoCall() {
+        machine.kernel.stat("d/large");
+        calls.clear();
+        machine.kernel.stat("d/large");
+        assertThat(calls).isEmpty();
+
+        world.advance(TimeUnit.MILLISECONDS.toNanos(200));
+        machine.kernel.stat("d/large");
+        assertThat(calls).extracting(MountRequest::getCallCase).containsExactly(LOOKUP, LOOKUP);
+    }
+
+    @Test
+    void aChangeByAnotherWriterAmongOwnOnesKeepsThePollsQuick() {
         create("d/a");
         world.cluster.put("d/foreign", BYTES);
         tick(1);
         calls.clear();
         create("d/b");
         tick(200);
-        assertThat(calls).extracting(MountRequest::getCallCase).containsExactly(STAT, LOOKUP, CREATE, WRITE, POLL);
+        assertThat(calls).extracting(MountRequest::getCallCase).containsExactly(LOOKUP, LOOKUP, CREATE, WRITE, POLL);
     }
 
     @Test
-    void aReadNamesItsVersionUnlessItIsDirectOrFollowsALock() {
+    void aReadNamesTheVersionOfItsOpenOrLockUnlessItIsDirect() {
         long version = world.cluster.entry("d/large").orElseThrow().getVersion();
         KernelModel.File file = machine.kernel.open("d/large", O_RDWR, 1);
         file.sendfile(3000, 1);
         file.readDirectly(2000, 1);
+        world.cluster.append("d/large", BYTES);
         file.lock(KernelModel.LockKind.FLOCK, 0, true);
         file.sendfile(1000, 1);
-        file.sendfile(100, 1);
         assertThat(calls)
-                .filteredOn(MountRequest::hasRead)
+                .filteredOn(call -> call.hasRead() && call.getRead().getOffset() < 4000)
                 .extracting(call -> call.getRead().getKnownVersion())
-                .containsExactly(version, 0L, 0L, version);
+                .containsExactly(
+                        version,
+                        0L,
+                        world.cluster.entry("d/large").orElseThrow().getVersion());
     }
 }

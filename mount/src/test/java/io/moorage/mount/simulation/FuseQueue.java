@@ -31,7 +31,7 @@ abstract class FuseQueue implements FuseConnection {
 
     final MountSimulation world;
     final Machine machine;
-    private final boolean canResend;
+    final boolean canResend;
     private final Deque<Request> pending = new ArrayDeque<>();
     private final Map<Long, Request> processing = new TreeMap<>();
     private Runnable reader;

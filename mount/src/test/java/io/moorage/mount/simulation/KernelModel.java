@@ -1,20 +1,27 @@
 package io.moorage.mount.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.protobuf.ByteString;
 import io.moorage.mount.linux.Errno;
+import io.moorage.mount.linux.KernelMounts;
+import io.moorage.mount.linux.PageRefresh;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The system calls of Linux on a FUSE mount, with the caches that matter: names, attributes, sizes, pages and targets of links. The
@@ -43,6 +50,10 @@ final class KernelModel extends FuseQueue {
     private static final class Node {
         final long id;
         final Map<Long, byte[]> pages = new TreeMap<>();
+        /** How many bytes of a page the daemon has given. Zeros follow them. */
+        final IdentityHashMap<byte[], Integer> filled = new IdentityHashMap<>();
+
+        int opens;
         long size;
         long modified;
         long validUntil;
@@ -73,6 +84,7 @@ final class KernelModel extends FuseQueue {
             this.flags = flags;
             this.bypassesPages = (opened.getInt(8) & 1) != 0;
             this.process = process;
+            node.opens++;
             if ((opened.getInt(8) & 2) == 0) {
                 node.pages.clear();
             }
@@ -84,6 +96,9 @@ final class KernelModel extends FuseQueue {
 
         /** fuse_cache_read_iter */
         ByteString read(long offset, int length) {
+            if (bypassesPages) {
+                return readPastPages(offset, Math.min(length, KernelMounts.MAX_TRANSFER_BYTES), flags);
+            }
             if (node.isSizeInvalid || isExpired(node.validUntil)) {
                 getAttributes(node, this);
             }
@@ -92,15 +107,19 @@ final class KernelModel extends FuseQueue {
 
         /** fuse_direct_IO, with O_DIRECT set by fcntl(2) if the file was opened without it */
         ByteString readDirectly(long offset, int length) {
-            ByteBuffer arguments = struct(40).putLong(handle).putLong(offset).putInt(length);
-            return ByteString.copyFrom(call(15, node.id, arguments.putInt(32, flags | O_DIRECT)));
+            return readPastPages(offset, length, flags | O_DIRECT);
         }
 
-        /** fuse_splice_read, which does not ask for the attributes */
+        private ByteString readPastPages(long offset, int length, int readFlags) {
+            ByteBuffer arguments = struct(40).putLong(handle).putLong(offset).putInt(length);
+            return ByteString.copyFrom(call(15, node.id, arguments.putInt(2).putInt(32, readFlags)));
+        }
+
+        /** fuse_splice_read, which does not ask for the attributes, and uses the pages also with FOPEN_DIRECT_IO */
         ByteString sendfile(long offset, int length) {
             ByteString.Output out = ByteString.newOutput();
             for (long at = offset; at < Math.min(offset + length, node.size); at++) {
-                byte[] page = node.pages.containsKey(at / PAGE) ? node.pages.get(at / PAGE) : readAhead(at / PAGE);
+                byte[] page = node.pages.containsKey(at / PAGE) ? node.pages.get(at / PAGE) : fill(at / PAGE);
                 if (at < node.size) {
                     out.write(page[(int) (at % PAGE)]);
                 }
@@ -108,11 +127,19 @@ final class KernelModel extends FuseQueue {
             return out.toByteString();
         }
 
+        /** filemap_get_pages, which reads a page once more if reading ahead has failed */
+        private byte[] fill(long index) {
+            try {
+                return readAhead(index, 1 + world.random.nextInt(16));
+            } catch (Errno e) {
+                return readAhead(index, 1);
+            }
+        }
+
         /** fuse_readahead and fuse_short_read. The pages are locked, so whatever drops them meanwhile does so afterwards. */
-        private byte[] readAhead(long index) {
+        private byte[] readAhead(long index, int wanted) {
             int count = 1;
-            for (int wanted = 1 + world.random.nextInt(16);
-                    count < wanted && (index + count) * PAGE < node.size && !node.pages.containsKey(index + count); ) {
+            while (count < wanted && (index + count) * PAGE < node.size && !node.pages.containsKey(index + count)) {
                 count++;
             }
             long version = attrVersion;
@@ -134,12 +161,13 @@ final class KernelModel extends FuseQueue {
                 node.size = end;
             }
             for (byte[] page : pages) {
+                node.filled.put(page, Math.min(PAGE, bytes.remaining()));
                 bytes.get(page, 0, Math.min(PAGE, bytes.remaining()));
             }
             return pages[0];
         }
 
-        /** fuse_perform_write and fuse_direct_IO. A direct write may be split, and by AIO one to a write-only file is direct too. */
+        /** fuse_perform_write and fuse_direct_IO. A direct write may be split, and by AIO one that bypasses the pages is direct too. */
         void write(long wanted, ByteString bytes) {
             long offset = (flags & O_APPEND) != 0 ? node.size : wanted;
             long end = offset + bytes.size();
@@ -149,15 +177,23 @@ final class KernelModel extends FuseQueue {
             for (int at = 0, step = isDirect ? Long.BYTES : bytes.size(); at < bytes.size(); at += step) {
                 ByteString part = bytes.substring(at, Math.min(bytes.size(), at + step));
                 ByteBuffer arguments = struct(40 + part.size()).putLong(handle).putLong(offset + at);
-                part.copyTo(arguments.putInt(part.size()).putInt(32, flags).position(40));
+                part.copyTo(arguments
+                        .putInt(part.size())
+                        .putInt(isDirect || bypassesPages ? 2 : 0)
+                        .putInt(32, flags)
+                        .position(40));
                 try {
                     call(16, node.id, arguments);
                 } catch (Errno e) {
                     failure = e;
                 }
             }
+            if (failure == null && bypassesPages) {
+                checkHidesZeros(node, end);
+            }
             for (long at = offset; at < end; at++) {
                 byte[] page = node.pages.get(at / PAGE);
+                node.filled.remove(page);
                 if (page != null && failure == null && !isDirect && !bypassesPages) {
                     page[(int) (at % PAGE)] = bytes.byteAt((int) (at - offset));
                 } else {
@@ -216,6 +252,7 @@ final class KernelModel extends FuseQueue {
             try {
                 call(25, node.id, struct(24).putLong(handle).putLong(16, process));
             } finally {
+                node.opens--;
                 freeAddresses.push(address);
                 unreleased.add(this);
                 if (world.random.nextInt(3) > 0) {
@@ -241,8 +278,9 @@ final class KernelModel extends FuseQueue {
         super(world, machine);
     }
 
+    /** A kernel that cannot send requests again also lacks FUSE_DIRECT_IO_ALLOW_MMAP. */
     void initialize() {
-        call(26, 0, struct(64).putInt(7).putInt(45).putInt(1 << 20).putInt(-1).putInt(-1));
+        call(26, 0, struct(64).putInt(7).putInt(45).putInt(1 << 20).putInt(-1).putInt(canResend ? -1 : ~(1 << 4)));
     }
 
     /** Sends any of the RELEASEs that are due. Returns false if there is none. */
@@ -355,6 +393,22 @@ final class KernelModel extends FuseQueue {
         }
     }
 
+    /** fuse_reverse_inval_inode and fuse_notify_store */
+    @Override
+    public void refresh(PageRefresh refresh, boolean mayHaveReaders) {
+        expireAttributes(refresh.node());
+        Node node = nodes.get(refresh.node());
+        if (node != null) {
+            assertThat(mayHaveReaders || node.opens == 0)
+                    .as("the daemon itself never waits for a reader")
+                    .isTrue();
+            node.pages.keySet().removeIf(index -> index >= refresh.from() / PAGE);
+            Stream.of(refresh.awaited(), refresh.last())
+                    .filter(Objects::nonNull)
+                    .forEach(stored -> node.size = Math.max(node.size, stored.offset() + 1));
+        }
+    }
+
     /** The kernel repeats a call once after ESTALE, and then trusts no cached name. */
     private static <T> T retrying(Function<Boolean, T> attempt) {
         try {
@@ -428,10 +482,23 @@ final class KernelModel extends FuseQueue {
         if (version != 0 && node.attrVersion > version) {
             return;
         }
+        checkHidesZeros(node, out.getLong(at + 8));
         if (out.getLong(at + 8) != node.size || modifiedIn(out, at) != node.modified) {
             node.pages.clear();
         }
         take(node, out, at, validSeconds);
+    }
+
+    /** The kernel raises a size before it drops the pages, so another thread can read them in between. */
+    private void checkHidesZeros(Node node, long size) {
+        if (node.opens > 0 && size > node.size && !machine.isExclusive()) {
+            node.pages.forEach((index, page) -> {
+                int filled = node.filled.getOrDefault(page, PAGE);
+                assertThat(filled < PAGE && index * PAGE + filled < size && index * PAGE + PAGE > node.size)
+                        .as("a larger size shows zeros that nobody has written")
+                        .isFalse();
+            });
+        }
     }
 
     /** fuse_change_attributes_common */

@@ -359,6 +359,10 @@ final class Machine implements MountClock, Executor, Transport {
         return ByteString.copyFrom(buffer.flip());
     }
 
+    boolean isExclusive() {
+        return exclusiveMounts > 0;
+    }
+
     int number() {
         return number;
     }

@@ -63,7 +63,7 @@ final class MountSimulation implements AutoCloseable {
         // Neighbouring seeds of Random begin alike.
         random = new Random(new SplittableRandom(seed).nextLong());
         directory = Files.createTempDirectory("moorage-simulation");
-        cluster = new SimulatedCluster(directory.resolve("store"), format, () -> TimeUnit.NANOSECONDS.toMillis(nanos));
+        cluster = new SimulatedCluster(directory.resolve("store"), format, () -> nanos, this::advance);
         Stream.of(Fault.values()).filter(fault -> random.nextBoolean()).forEach(faults::add);
         for (int number = 0; number < 2; number++) {
             machines.add(new Machine(this, number, directory.resolve("machine-" + number)));

@@ -86,14 +86,14 @@ class MountSimulationTest {
     /** Runs the daemon with one method that always gives the same answer. */
     @ParameterizedTest
     @CsvSource({
-        "SizeProbes,      kernelHasSize, true,  Log,      what sendfile shows after an open",
-        "SizeProbes,      wasLookedUpAs, true,  SwappedNames, the file that has the name",
+        "CachedNames,     isLeased,      true,  SwappedNames, the file that has the name",
+        "KernelInode,     hasAtLeast,    true,  Log,      what sendfile shows after an open",
+        "KernelInode,     mayHavePagesBefore, false, Counter, reads under the lock",
         "ReplacedFiles,   isReplaced,    false, ContendedFile, gets ESTALE without a reason",
         "FileChanges,     mayBeRollback, false, Ranges,   the synced range",
         "FileLocks$Owner, uses,          true,  Counter,  the cluster has the lock that a program holds",
-        "MountContext,    isReadOnly,    true,  LockFile, success of O_EXCL for a name that is gone",
         "TreeCache,       isValid,       true,  Exclusive, the file",
-        "CallRunner,      inherit,       false, Exclusive, the errno of"
+        "CallRunner,      inherit,       false, Exclusive, follows no prefix of the calls"
     })
     void findsAFaultWhoseFixIsTakenOut(String type, String method, boolean answer, String workload, String finding)
             throws Exception {

@@ -176,7 +176,6 @@ final class NamingWorkloads {
                 @Override
                 void step() {
                     int restarts = machine.restarts;
-                    long start = world.advance(0);
                     int odds = 1 + random.nextInt(3);
                     Consumer<MountRequest> before = machine.onAnswer;
                     machine.onAnswer = request -> {
@@ -191,10 +190,8 @@ final class NamingWorkloads {
                             default -> read();
                         }
                     } catch (Errno e) {
-                        // The next daemon does not know what the former one has looked up. An idle reader loses its
-                        // bytes.
-                        boolean isIdle = file != null && world.advance(0) - start > TimeUnit.SECONDS.toNanos(2);
-                        if (e.number() != Errno.ESTALE || (machine.restarts == restarts && !isIdle)) {
+                        // The next daemon does not know what the former one has looked up.
+                        if (e.number() != Errno.ESTALE || machine.restarts == restarts) {
                             throw e;
                         }
                     } finally {

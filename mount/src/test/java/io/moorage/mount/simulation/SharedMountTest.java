@@ -1,7 +1,9 @@
 package io.moorage.mount.simulation;
 
 import static io.moorage.mount.simulation.KernelModel.O_CREAT;
+import static io.moorage.mount.simulation.KernelModel.O_RDONLY;
 import static io.moorage.mount.simulation.KernelModel.O_RDWR;
+import static io.moorage.mount.simulation.KernelModel.O_WRONLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -73,6 +75,46 @@ class SharedMountTest {
         assertFails(Errno.EIO, () -> journal.truncate(1));
         assertFails(Errno.EIO, () -> journal.write(0, NEXT));
         assertThat(world.cluster.content("d/journal")).isEqualTo(FORMER);
+    }
+
+    @Test
+    void aSmallFileStaysReadableUntilItIsClosed() {
+        KernelModel.File script = kernel.open("d/state", O_RDONLY, 1);
+        world.cluster.put("d/state", NEXT);
+        world.passLease(world.machines);
+        machine.restart();
+        assertThat(script.read(0, 100)).isEqualTo(FORMER);
+        assertThat(script.readDirectly(2, 100)).isEqualTo(FORMER.substring(2));
+
+        script.close();
+        kernel.deliverRelease();
+        assertThat(machine.mountDirectory().resolve("copies")).isEmptyDirectory();
+    }
+
+    @Test
+    void anOpenFindsTheDirectoryThatHasTheNameNow() {
+        kernel.stat("d/state");
+        world.other(machine).kernel.rename("d", "kept");
+        world.cluster.put("d/state", NEXT);
+        assertThat(kernel.open("d/state", O_RDONLY, 1).read(0, 100)).isEqualTo(NEXT);
+    }
+
+    @Test
+    void sendfileAfterALockHasTheBytesAndTheSizeOfThatMoment() {
+        KernelModel.File file = kernel.open("d/state", O_RDONLY, 1);
+        assertThat(file.sendfile(0, 100)).isEqualTo(FORMER);
+        world.cluster.append("d/state", NEXT);
+        file.lock(KernelModel.LockKind.FLOCK, 0, true);
+        assertThat(file.sendfile(0, 100)).isEqualTo(FORMER.concat(NEXT));
+    }
+
+    @Test
+    void aReadThatMeetsTheNewEndOfAShrunkFileGetsNoZeros() {
+        world.cluster.put("d/long", ByteString.copyFromUtf8("x".repeat(100)));
+        KernelModel.File reader = kernel.open("d/long", O_RDONLY, 1);
+        world.other(machine).kernel.open("d/long", O_WRONLY, 2).truncate(5);
+        world.passLease(world.machines);
+        assertThat(reader.sendfile(0, 100)).isEqualTo(ByteString.copyFromUtf8("xxxxx"));
     }
 
     @Test

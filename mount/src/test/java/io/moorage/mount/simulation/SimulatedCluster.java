@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.client.VolumeMounts;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
+import io.moorage.node.replica.NameLeases;
 import io.moorage.node.store.ChangesPage;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.StoreView;
@@ -14,6 +15,7 @@ import io.moorage.protocol.MountErrors;
 import io.moorage.protocol.v1.BatchCall;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
+import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ContinueRestore;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.DeferredChange;
@@ -31,6 +33,7 @@ import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.RaiseFormat;
 import io.moorage.protocol.v1.RangeLock;
 import io.moorage.protocol.v1.ReadCall;
+import io.moorage.protocol.v1.ReadConcern;
 import io.moorage.protocol.v1.ReadTreeRequest;
 import io.moorage.protocol.v1.ReadTreeResponse;
 import io.moorage.protocol.v1.ReleasePin;
@@ -48,7 +51,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /** A real store with one mountable volume, and as much of an API server as mounts need. All bytes travel inside the commands. */
@@ -74,14 +79,18 @@ final class SimulatedCluster implements AutoCloseable {
     private final Map<List<Long>, ByteString> readVersions = new HashMap<>();
 
     private final GroupStore store;
-    private final LongSupplier nowMs;
+    private final LongSupplier nanos;
+    private final LongConsumer sleep;
+    private final NameLeases leases;
     private long appliedAtMs;
     private long volume;
 
-    SimulatedCluster(Path directory, int format, LongSupplier nowMs) throws IOException {
+    SimulatedCluster(Path directory, int format, LongSupplier nanos, LongConsumer sleep) throws IOException {
         this.store = new GroupStore(RocksKeyValueStore.open(directory, ROCKS));
-        this.nowMs = nowMs;
-        appliedAtMs = nowMs.getAsLong();
+        this.nanos = nanos;
+        this.sleep = sleep;
+        leases = new NameLeases(nanos, 1);
+        appliedAtMs = TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong());
         succeed(Command.newBuilder().setRaiseFormat(RaiseFormat.newBuilder().setFormat(format)));
         Command.Builder create = Command.newBuilder();
         create.getCreateVolumeBuilder().getSpecBuilder().setName("v").setMountable(true);
@@ -89,14 +98,18 @@ final class SimulatedCluster implements AutoCloseable {
     }
 
     Result apply(Command.Builder command) {
-        long now = nowMs.getAsLong();
+        long now = TimeUnit.NANOSECONDS.toMillis(nanos.getAsLong());
         CommandBatch batch = CommandBatch.newBuilder()
                 .setTimestampMs(now)
                 .setElapsedMs((int) (now - appliedAtMs))
                 .addCommands(command.setVolumeId(command.hasExpireLeases() ? 0 : volume))
                 .build();
         appliedAtMs = now;
-        return store.apply(1, store.position().index() + 1, batch).results().get(0);
+        GroupStore.ApplyOutcome outcome = store.apply(1, store.position().index() + 1, batch);
+        leases.applied(1, batch, outcome);
+        Result result = outcome.results().get(0);
+        sleep.accept(leases.nanosUntilAnswer(result));
+        return result;
     }
 
     Result succeed(Command.Builder command) {
@@ -259,12 +272,15 @@ final class SimulatedCluster implements AutoCloseable {
 
     private Answer query(MountRequest request) {
         try (StoreView view = store.view()) {
-            ReadTreeResponse answer = view.readTree(ReadTreeRequest.newBuilder()
+            ReadTreeRequest read = ReadTreeRequest.newBuilder()
                     .setVolumeId(volume)
                     .setHolder(HOLDER)
                     .setCall(request)
-                    .build());
+                    .setConcern(ReadConcern.newBuilder().setConsistency(Consistency.CONSISTENCY_STRONG))
+                    .build();
+            ReadTreeResponse answer = view.readTree(read);
             MountResponse.Builder response = answer.getResponse().toBuilder();
+            leases.grant(read).ifPresent(response::setNameLease);
             if (request.hasDescribe()) {
                 response.getInfoBuilder().setPosition(view.version() + " " + ChangesPage.WHOLE_VERSION);
             }

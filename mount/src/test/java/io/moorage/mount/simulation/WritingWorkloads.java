@@ -66,8 +66,19 @@ final class WritingWorkloads {
                     List<Long> before = numbersIn(cluster.content("log"));
                     open("log", O_RDONLY);
                     boolean splices = random.nextBoolean();
-                    List<Long> seen = numbersIn(splices ? file.sendfile(0, 1 << 20) : file.read(0, 1 << 20));
-                    close();
+                    List<Long> seen;
+                    try {
+                        seen = numbersIn(splices ? file.sendfile(0, 1 << 20) : file.read(0, 1 << 20));
+                    } catch (Errno e) {
+                        // The log shrinks on a mount that drops appends.
+                        boolean mayShrink = world.has(MountSimulation.Fault.REFUSALS) || machine.lostLeases > 0;
+                        if (e.number() != Errno.ESTALE || !mayShrink) {
+                            throw e;
+                        }
+                        return;
+                    } finally {
+                        close();
+                    }
                     assertThat(seen.subList(0, Math.min(seen.size(), before.size()))
                                     .toString())
                             .as("what %s shows after an open", splices ? "sendfile" : "read")

@@ -15,6 +15,7 @@ import io.moorage.mount.files.MetadataCache;
 import io.moorage.mount.linux.Descriptor;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.linux.FuseConnection;
+import io.moorage.mount.linux.PageRefresh;
 import io.moorage.mount.remote.ChangeIds;
 import io.moorage.mount.remote.Transport;
 import io.moorage.mount.state.MountCounters;
@@ -266,6 +267,11 @@ public final class FuseTarget implements FuzzTarget {
 
         @Override
         public void expireAttributes(long node) {
+            // It caches nothing.
+        }
+
+        @Override
+        public void refresh(PageRefresh refresh, boolean mayHaveReaders) {
             // It caches nothing.
         }
 
