@@ -23,6 +23,19 @@ jobs:
         with:
           name: logs
           path: system-tests/target/seeds
+  mounts:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: 17
+      - run: ./moorage version
+      - run: sudo --preserve-env=JAVA_HOME,PATH bench/mount-drill.sh
   damage:
     runs-on: ubuntu-latest
     timeout-minutes: 90

@@ -80,6 +80,10 @@ final class MountProcess implements AutoCloseable {
         return directory.resolve("files");
     }
 
+    long holderPid() {
+        return holder.pid();
+    }
+
     Path resolve(String name) {
         return path().resolve(name);
     }
