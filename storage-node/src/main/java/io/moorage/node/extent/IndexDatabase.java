@@ -15,6 +15,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.CompressionType;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.Options;
@@ -88,6 +89,7 @@ final class IndexDatabase implements AutoCloseable {
         Files.createDirectories(directory);
         options = new Options()
                 .setCreateIfMissing(true)
+                .setCompressionType(CompressionType.LZ4_COMPRESSION)
                 .setWriteBufferManager(resources.writeBuffers())
                 .setWriteBufferSize(4L << 20)
                 .setMaxBytesForLevelBase(FIRST_LEVEL_BYTES)
