@@ -232,7 +232,7 @@ def crowd(_rng, root):
     """More callers wait for the log than a mount has threads."""
     with ThreadPoolExecutor(CROWD) as threads:
         list(threads.map(lambda seed: follow(random.Random(seed), root, 0), range(CROWD)))
-    time.sleep(10)
+    time.sleep(5)
 
 
 def save(rng, root):

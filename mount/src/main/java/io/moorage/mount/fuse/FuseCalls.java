@@ -97,15 +97,28 @@ final class FuseCalls {
         }
     }
 
-    /** Whether the kernel keeps pages of a shared mount locked, or from being written back, until a request is answered. */
-    boolean holdsPages(FuseRequest request) {
-        return mount.isShared()
-                && switch (request.opcode()) {
-                    case Opcode.READ -> true;
-                    case Opcode.WRITE -> !isDirect(request);
-                    case Opcode.SETATTR -> AttributeCalls.truncates(request);
-                    default -> false;
-                };
+    /**
+     * Requests that have threads of their own. A refresh of pages waits for those that keep pages locked, or from being written back. It also
+     * waits for all that the kernel sends in the background, because reads ahead queue behind them.
+     */
+    enum Lane {
+        /** They never wait for a refresh. */
+        PAGES,
+        /** They may be in the background, and wait only for a refresh of a last page. */
+        DIRECT_WRITES,
+        OTHERS
+    }
+
+    Lane laneOf(FuseRequest request) {
+        if (!mount.isShared()) {
+            return Lane.OTHERS;
+        }
+        return switch (request.opcode()) {
+            case Opcode.READ, Opcode.RELEASE, Opcode.RELEASEDIR -> Lane.PAGES;
+            case Opcode.WRITE -> isDirect(request) ? Lane.DIRECT_WRITES : Lane.PAGES;
+            case Opcode.SETATTR -> AttributeCalls.truncates(request) ? Lane.PAGES : Lane.OTHERS;
+            default -> Lane.OTHERS;
+        };
     }
 
     /** fuse_write_in. Only a write that bypasses the page cache names the owner of locks ({@code fuse_send_write}). */

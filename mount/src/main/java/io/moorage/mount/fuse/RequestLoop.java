@@ -1,5 +1,6 @@
 package io.moorage.mount.fuse;
 
+import com.google.common.collect.Maps;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.moorage.mount.budget.BufferPool;
 import io.moorage.mount.budget.WorkerShare;
@@ -13,8 +14,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -52,11 +55,7 @@ final class RequestLoop {
     private final FuseConnection device;
     private final FuseCalls calls;
     private final RequestJournal journal;
-    private final WorkerShare workers;
-
-    /** For the requests that a refresh of pages can wait for. Calls that wait for such a refresh must not take all their threads. */
-    private final WorkerShare pageWorkers;
-
+    private final Map<FuseCalls.Lane, WorkerShare> workers;
     private final Runnable onDisconnect;
     private final Map<Long, FuseRequest> inFlight = new ConcurrentHashMap<>();
     private final Map<FuseRequest, Runnable> queued = new ConcurrentHashMap<>();
@@ -73,8 +72,8 @@ final class RequestLoop {
         this.device = device;
         this.calls = new FuseCalls(mount, files);
         this.journal = new RequestJournal(mount.directory(), mount.ids(), files::wasSpooled);
-        this.workers = mount.budget().newShare(MAX_WORKERS);
-        this.pageWorkers = mount.budget().newShare(MAX_WORKERS);
+        this.workers = Maps.toMap(
+                EnumSet.allOf(FuseCalls.Lane.class), lane -> mount.budget().newShare(MAX_WORKERS));
         this.onDisconnect = onDisconnect;
         this.startedAt = mount.clock().nanos();
         this.metrics = new MountMetrics(registry, mount, files, this::oldestCallSeconds);
@@ -161,7 +160,7 @@ final class RequestLoop {
     }
 
     private WorkerShare workersOf(FuseRequest request) {
-        return calls.holdsPages(request) ? pageWorkers : workers;
+        return Objects.requireNonNull(workers.get(calls.laneOf(request)));
     }
 
     /** Does what needs the buffer, or the order of arrival. Returns the request if it needs an answer. */

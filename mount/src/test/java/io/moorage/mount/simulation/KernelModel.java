@@ -54,6 +54,7 @@ final class KernelModel extends FuseQueue {
         final IdentityHashMap<byte[], Integer> filled = new IdentityHashMap<>();
 
         int opens;
+        int mappers;
         long size;
         long modified;
         long validUntil;
@@ -85,6 +86,7 @@ final class KernelModel extends FuseQueue {
             this.bypassesPages = (opened.getInt(8) & 1) != 0;
             this.process = process;
             node.opens++;
+            node.mappers += (flags & O_RDWR) != 0 ? 1 : 0;
             if ((opened.getInt(8) & 2) == 0) {
                 node.pages.clear();
             }
@@ -253,6 +255,7 @@ final class KernelModel extends FuseQueue {
                 call(25, node.id, struct(24).putLong(handle).putLong(16, process));
             } finally {
                 node.opens--;
+                node.mappers -= (flags & O_RDWR) != 0 ? 1 : 0;
                 freeAddresses.push(address);
                 unreleased.add(this);
                 if (world.random.nextInt(3) > 0) {
@@ -402,6 +405,11 @@ final class KernelModel extends FuseQueue {
             assertThat(mayHaveReaders || node.opens == 0)
                     .as("the daemon itself never waits for a reader")
                     .isTrue();
+            assertThat(node.mappers > 0
+                            && refresh.last() != null
+                            && refresh.last().offset() < node.size)
+                    .as("a stored byte overwrites what a mapping may have written")
+                    .isFalse();
             node.pages.keySet().removeIf(index -> index >= refresh.from() / PAGE);
             Stream.of(refresh.awaited(), refresh.last())
                     .filter(Objects::nonNull)
