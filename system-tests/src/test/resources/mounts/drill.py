@@ -114,8 +114,12 @@ def read_durable(rng, fd, offset, end):
     assert os.fstat(fd).st_size >= end, f"fstat shows fewer than the {end} bytes that were durable before the open"
     if rng.random() < 0.3:
         return read_mapped(fd, offset, end)
-    data = read(rng, fd, offset, end - offset)
-    assert len(data) == end - offset, f"a read has ended {len(data)} bytes after {offset}, and not at {end}"
+    data = b""
+    # A read is short if one of its later pages fails.
+    while (at := offset + len(data)) < end:
+        part = read(rng, fd, at, end - at)
+        assert part, f"the file has ended at {at}, and not at {end}"
+        data += part
     return data
 
 
