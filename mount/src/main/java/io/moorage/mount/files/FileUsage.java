@@ -38,10 +38,10 @@ final class FileUsage {
     @GuardedBy("this")
     private long removedAt = Long.MIN_VALUE;
 
-    synchronized void countOpens(int change, boolean isReadable, boolean isWritable) {
+    synchronized void countOpens(int change, boolean isMappable, boolean isWritable) {
         opens += change;
         writableOpens += isWritable ? change : 0;
-        mappableOpens += isReadable && isWritable ? change : 0;
+        mappableOpens += isMappable && isWritable ? change : 0;
     }
 
     /** Whether a program may be writing to the file's pages through a mapping. */

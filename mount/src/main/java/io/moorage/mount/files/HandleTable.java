@@ -37,7 +37,8 @@ final class HandleTable {
     /** A write that may have bypassed the page cache has failed, and the kernel may be about to truncate the file. */
     private static final long WRITE_FAILED = 8;
 
-    private static final long WRITE_ONLY = 16;
+    /** See {@link MountedTree.Access#isMappable}. A former release does not set it. */
+    private static final long NOT_MAPPABLE = 16;
 
     /** An open file description. Its number consists of the id of the call that opened it, and its slot. */
     static final class Handle {
@@ -84,15 +85,15 @@ final class HandleTable {
     private Handle load(int slot) {
         Inode inode = inodes.pin(slots.get(slot, FILE_ID));
         boolean writable = (slots.get(slot, FLAGS) & WRITABLE) != 0;
-        inode.usage.countOpens(1, isReadable(slot), writable);
+        inode.usage.countOpens(1, isMappable(slot), writable);
         Handle handle = new Handle(slots.key(slot), inode, writable, new ReadAhead(budget.segments(), budget.clock()));
         handles.put(handle.number, handle);
         budget.openFiles().incrementAndGet();
         return handle;
     }
 
-    private boolean isReadable(int slot) {
-        return (slots.get(slot, FLAGS) & WRITE_ONLY) == 0;
+    private boolean isMappable(int slot) {
+        return (slots.get(slot, FLAGS) & NOT_MAPPABLE) == 0;
     }
 
     void requireRoom() {
@@ -118,7 +119,7 @@ final class HandleTable {
                 FLAGS,
                 (access.writable() ? WRITABLE : 0)
                         | (access.direct() ? DIRECT : 0)
-                        | (access.readable() ? 0 : WRITE_ONLY));
+                        | (access.isMappable() ? 0 : NOT_MAPPABLE));
         slots.put(slot, WRITE_ERROR, 0);
         slots.put(slot, SYNC_ERROR, 0);
         slots.publish(slot, prefix | slot);
@@ -144,7 +145,7 @@ final class HandleTable {
 
     synchronized void close(Handle handle) {
         if (handles.remove(handle.number) != null) {
-            handle.inode.usage.countOpens(-1, isReadable(handle.slot()), handle.writable);
+            handle.inode.usage.countOpens(-1, isMappable(handle.slot()), handle.writable);
             slots.free(handle.slot());
             handle.readAhead.clear();
             inodes.unpin(handle.inode);

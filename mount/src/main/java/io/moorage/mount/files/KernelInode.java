@@ -48,8 +48,8 @@ final class KernelInode {
     /** The last byte of a read that has ended early, until the kernel is known to have finished that read. */
     private @Nullable StoredByte unfinishedRead;
 
-    /** Truncations and refreshes. The kernel may act on them at any time. */
-    private int changesInFlight;
+    private int refreshesInFlight;
+    private int truncationsInFlight;
 
     /** Whether the last change of the size was a truncation by this mount, which the kernel may not have finished. */
     private boolean isTruncated;
@@ -85,11 +85,11 @@ final class KernelInode {
     }
 
     synchronized void truncationBegins() {
-        changesInFlight++;
+        truncationsInFlight++;
     }
 
     synchronized void truncationEnds(boolean hasSucceeded) {
-        changesInFlight--;
+        truncationsInFlight--;
         isTruncated |= hasSucceeded;
         refused = null;
         unfinishedRead = hasSucceeded ? null : unfinishedRead;
@@ -125,14 +125,14 @@ final class KernelInode {
     /** Notes a refresh that raises the size to at least {@code size}. Returns the read that it must not overtake. */
     synchronized @Nullable StoredByte refreshBegins(long size) {
         willNotify();
-        changesInFlight++;
+        refreshesInFlight++;
         greatestSize = Math.max(greatestSize, size);
         isTruncated &= size == 0;
         return unfinishedRead;
     }
 
     synchronized void refreshEnds() {
-        changesInFlight--;
+        refreshesInFlight--;
         refused = null;
     }
 
@@ -240,7 +240,13 @@ final class KernelInode {
     synchronized boolean acceptsEarlyEnd(Range<Long> read, long end, @Nullable StoredByte last, Runnable expire) {
         lowerSize(end);
         boolean isRepeated = refused != null && refused.contains(read.lowerEndpoint()) && shownSinceRefusal <= end;
-        if (isRepeated && last != null && changesInFlight == 0) {
+        boolean mayPass = last != null && truncationsInFlight == 0;
+        if (mayPass && isTruncated && end >= lastSize) {
+            // The reply to this mount's truncation sets the size, whatever overtakes the repeated read.
+            endTruncation();
+            return false;
+        }
+        if (mayPass && isRepeated && refreshesInFlight == 0) {
             greatestSize = end;
             refused = null;
             unfinishedRead = last;

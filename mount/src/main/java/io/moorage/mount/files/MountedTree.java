@@ -32,7 +32,12 @@ public interface MountedTree extends Closeable {
     long NO_HANDLE = 0;
 
     /** How a file is opened. Direct stands for O_DIRECT. */
-    record Access(boolean readable, boolean writable, boolean direct) {}
+    record Access(boolean readable, boolean writable, boolean appends, boolean direct) {
+        /** Whether a program may be expected to write through a mapping. */
+        boolean isMappable() {
+            return readable && writable && !appends;
+        }
+    }
 
     /** Attributes for the kernel, and whether it may cache them. */
     record Shown(Stat stat, boolean cacheable) {}

@@ -299,7 +299,10 @@ final class FuseCalls {
 
     private static MountedTree.Access accessOf(int flags) {
         return new MountedTree.Access(
-                (flags & O_ACCMODE) != O_WRONLY, (flags & O_ACCMODE) != O_RDONLY, (flags & O_DIRECT) != 0);
+                (flags & O_ACCMODE) != O_WRONLY,
+                (flags & O_ACCMODE) != O_RDONLY,
+                (flags & O_APPEND) != 0,
+                (flags & O_DIRECT) != 0);
     }
 
     /** The kernel keeps its pages, because the daemon has dropped those that are outdated. */

@@ -86,7 +86,7 @@ final class KernelModel extends FuseQueue {
             this.bypassesPages = (opened.getInt(8) & 1) != 0;
             this.process = process;
             node.opens++;
-            node.mappers += (flags & O_RDWR) != 0 ? 1 : 0;
+            node.mappers += (flags & (O_RDWR | O_APPEND)) == O_RDWR ? 1 : 0;
             if ((opened.getInt(8) & 2) == 0) {
                 node.pages.clear();
             }
@@ -255,7 +255,7 @@ final class KernelModel extends FuseQueue {
                 call(25, node.id, struct(24).putLong(handle).putLong(16, process));
             } finally {
                 node.opens--;
-                node.mappers -= (flags & O_RDWR) != 0 ? 1 : 0;
+                node.mappers -= (flags & (O_RDWR | O_APPEND)) == O_RDWR ? 1 : 0;
                 freeAddresses.push(address);
                 unreleased.add(this);
                 if (world.random.nextInt(3) > 0) {
