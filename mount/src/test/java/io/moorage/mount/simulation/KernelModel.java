@@ -503,7 +503,7 @@ final class KernelModel extends FuseQueue {
             node.pages.forEach((index, page) -> {
                 int filled = node.filled.getOrDefault(page, PAGE);
                 assertThat(filled < PAGE && index * PAGE + filled < size && index * PAGE + PAGE > node.size)
-                        .as("a larger size shows zeros that nobody has written")
+                        .as("a larger size exposes the zeros after the former end")
                         .isFalse();
             });
         }

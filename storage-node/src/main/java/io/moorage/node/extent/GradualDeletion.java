@@ -15,7 +15,7 @@ final class GradualDeletion {
 
     private GradualDeletion() {}
 
-    /** The name goes first, so a crash leaves no shortened file. Whoever still has the file open loses its bytes. */
+    /** Unlinks the file before it truncates it, so a crash leaves no shortened file. Open descriptors cannot read it afterwards. */
     static void delete(Path path) throws IOException {
         try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
             boolean hasOtherNames =

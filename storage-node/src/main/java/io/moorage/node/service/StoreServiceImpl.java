@@ -185,7 +185,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
     private CompletableFuture<Answer.Builder> readTree(ReadTreeRequest request, long deadline) {
         Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
         NameLeases leases = replica.nameLeases();
-        // Nobody waits for the steps of a restore, so they could not wait for a lease.
+        // The leader proposes the steps of a restore itself, so no answer could be delayed for a lease.
         Optional<NameLease> lease = replica.store().restoringVolumes().contains(request.getVolumeId())
                 ? Optional.empty()
                 : leases.grant(request);

@@ -107,7 +107,7 @@ class NameLeasesTest {
     }
 
     @Test
-    void aMountNeverWaitsForItselfAndNobodyWaitsToAddAName() {
+    void aLeaseDelaysNeitherItsHolderNorANewName() {
         start();
         long id = grant(1).orElseThrow().getId();
         assertThat(change(1, true)).isZero();
