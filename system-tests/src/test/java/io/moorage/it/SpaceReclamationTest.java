@@ -28,6 +28,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Disk space of replaced files, and of the Raft log. */
 class SpaceReclamationTest {
@@ -82,6 +84,43 @@ class SpaceReclamationTest {
                 put(volume, "f", bytes, patient);
             }
             assertThat(firstLogIndex(node, group)).isLessThanOrEqualTo(lastIndex);
+        }
+    }
+
+    /** The log is too short for a snapshot, so only the stop can delete its first segment. */
+    @ParameterizedTest(name = "a member is behind: {0}")
+    @ValueSource(booleans = {false, true})
+    void stopDeletesTheLogThatAllMembersHave(boolean isMemberBehind) throws Exception {
+        try (InProcessCluster cluster =
+                new InProcessCluster(directory, 3, Map.of("MOORAGE_RAFT_LOG_SEGMENT_BYTES", "8MiB"))) {
+            VolumeStore volume = cluster.volume("v");
+            GroupId group = volume.volume().group();
+            CallOptions patient = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(60));
+            int other = (cluster.leader(group) + 1) % 3;
+            int stopped = (other + 1) % 3;
+            if (isMemberBehind) {
+                cluster.stop(other);
+            }
+            for (int i = 0; i < 200; i++) {
+                put(volume, "f" + i, content(60_000), patient);
+            }
+            if (isMemberBehind) {
+                cluster.stop(stopped);
+                assertThat(firstLogIndex(cluster.directory(stopped), group)).isZero();
+                cluster.start(other);
+                cluster.start(stopped);
+            } else {
+                // A follower learns from its leader, a little later, how far the other follower is.
+                await().atMost(Duration.ofSeconds(60)).until(() -> {
+                    put(volume, "g", content(1), patient);
+                    cluster.stop(stopped);
+                    long first = firstLogIndex(cluster.directory(stopped), group);
+                    cluster.start(stopped);
+                    return first > 0;
+                });
+            }
+            cluster.awaitReady("v");
+            assertThat(get(volume, "f0", patient)).isEqualTo(content(60_000));
         }
     }
 

@@ -226,7 +226,7 @@ public record NodeConfig(
                                 "Log entries that each group keeps for members that are away; a member"
                                         + " further behind copies the state instead. The default takes 1 GiB under 4"
                                         + " KiB puts by 256 clients, and 4 GiB at most. While all members are up to"
-                                        + " date, each snapshot deletes the log up to the previous one."),
+                                        + " date, each snapshot deletes the log up to the previous one, and a node that stops keeps only its last log file."),
                         settings.size(
                                 "raft.log-segment-bytes",
                                 32 * MIB,

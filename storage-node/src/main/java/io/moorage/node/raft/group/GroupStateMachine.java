@@ -54,6 +54,7 @@ import org.slf4j.LoggerFactory;
  */
 final class GroupStateMachine extends BaseStateMachine {
     private static final Logger LOG = LoggerFactory.getLogger(GroupStateMachine.class);
+    private static final int LAST_PURGE_SECONDS = 2;
 
     private final LocalGroups groups;
     private final Replica replica;
@@ -247,12 +248,32 @@ final class GroupStateMachine extends BaseStateMachine {
         snapshot = durablePosition();
         LOG.debug("{}: took a snapshot at log index {}", getGroupId(), snapshot.getIndex());
         try {
-            groups.logRetention().purge(division(), snapshot.getIndex(), previousSnapshotIndex, copiedIndex());
+            purgeLog(division());
         } catch (IOException e) {
             LOG.debug("{}: removed before its log was purged", getGroupId());
         }
         previousSnapshotIndex = snapshot.getIndex();
         return RaftLog.INVALID_LOG_INDEX;
+    }
+
+    /**
+     * A member that stops keeps no entries for members that may join later, because its next start would have to read them all. The only
+     * member of a group keeps them, because they can help to salvage its state.
+     */
+    private void purgeLog(RaftServer.Division division) {
+        boolean isLastPurge = isClosing()
+                && division.getRaftConf().getCurrentPeers().size() > 1
+                && !replica.hasFailed()
+                && !replica.usesFormerKey();
+        long index = snapshot.getIndex();
+        CompletableFuture<Long> purged = groups.logRetention()
+                .purge(division, index, isLastPurge ? index : previousSnapshotIndex, copiedIndex());
+        if (isLastPurge) {
+            // Ratis closes the log next, and drops its queued tasks. It logs a failure itself.
+            purged.exceptionally(failure -> index)
+                    .completeOnTimeout(index, LAST_PURGE_SECONDS, TimeUnit.SECONDS)
+                    .join();
+        }
     }
 
     /** A copy holds no log on a disk that fills up, nor under a former key, for which snapshots are deferred already. */

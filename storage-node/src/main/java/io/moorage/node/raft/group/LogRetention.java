@@ -1,6 +1,7 @@
 package io.moorage.node.raft.group;
 
 import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -22,7 +23,8 @@ record LogRetention(long preserveEntries) {
      * @param previousSnapshotIndex later entries are preserved even if all members have them, for a member that is about to join
      * @param copiedIndex the log from here on is preserved for a member that copies the state, see {@link io.moorage.node.replica.LogHolds}
      */
-    void purge(RaftServer.Division division, long snapshotIndex, long previousSnapshotIndex, long copiedIndex) {
+    CompletableFuture<Long> purge(
+            RaftServer.Division division, long snapshotIndex, long previousSnapshotIndex, long copiedIndex) {
         // A leader also lists members that are joining. A follower omits members of which it has not heard.
         Collection<CommitInfoProto> commits = division.getCommitInfos();
         long committedByAll =
@@ -33,7 +35,7 @@ record LogRetention(long preserveEntries) {
                                 .min()
                                 .orElseThrow();
         RaftLog log = division.getRaftLog();
-        log.purge(
+        return log.purge(
                 purgeIndex(log.getNextIndex() - 1, snapshotIndex, previousSnapshotIndex, committedByAll, copiedIndex));
     }
 
