@@ -25,6 +25,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +45,9 @@ final class Housekeeping implements AutoCloseable {
     private static final int AUDIT_RECORDS = 4000;
 
     private static final int MIN_AUDIT_RECORDS = 100;
+
+    /** After this long, a round frees its remaining extents without pauses, because the audits of all replicas wait for it. */
+    private static final long PACED_FREEING_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final long SLOW_ROUND_MS =
             TimeScale.pause(Duration.ofSeconds(5)).toMillis();
@@ -196,7 +200,9 @@ final class Housekeeping implements AutoCloseable {
         boolean isScarce = space.isScarce();
         int records = Math.max(
                 MIN_AUDIT_RECORDS, AUDIT_RECORDS / Math.max(1, raft.groups().size()));
-        forEachReplica(replica -> replica.maintain(isAuditDue, records, isScarce));
+        long beganNanos = System.nanoTime();
+        BooleanSupplier mayPause = () -> !space.isScarce() && System.nanoTime() - beganNanos < PACED_FREEING_NANOS;
+        forEachReplica(replica -> replica.maintain(isAuditDue, records, isScarce, mayPause));
     }
 
     private void expireLeases(UUID group) {

@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,8 +60,8 @@ final class ExtentReaper {
     /** Readers of large entries pin their version, so this only ends very slow readers of small ones. */
     private static final Duration SCARCE_GRACE = Duration.ofMinutes(1);
 
-    /** The pauses of one round take at most this long together. */
-    private static final Duration MAX_PAUSES = Duration.ofSeconds(20);
+    /** The longest pause after an extent. A step that takes much longer has waited, and has left its time to requests already. */
+    private static final Duration MAX_PAUSE = Duration.ofMillis(1);
 
     /** @param bytes of a released extent; 0 for others */
     private record Mark(byte kind, long timeMs, long version, long bytes) {}
@@ -151,25 +152,30 @@ final class ExtentReaper {
     /**
      * Offers the extents that are due, and forgets them. After a start, the state first gets a grace to catch up. For one thread at a time.
      *
+     * @param mayPause asked after each extent: whether there is time to leave the processor to requests
      * @param version of the present state
      * @param limit most extents of each kind
      * @return whether it has met that limit
      */
-    boolean reap(boolean spaceIsScarce, LongSupplier version, int limit, Freeing freeing) throws IOException {
+    boolean reap(boolean spaceIsScarce, BooleanSupplier mayPause, LongSupplier version, int limit, Freeing freeing)
+            throws IOException {
         long nowMs = nowMs();
         long graceMs = options.readerGrace().toMillis();
         long shortGraceMs = Math.min(graceMs, SCARCE_GRACE.toMillis());
         boolean hasMore = false;
         if (nowMs - startMs >= shortGraceMs) {
-            hasMore = reap(RELEASED, nowMs - (spaceIsScarce ? shortGraceMs : graceMs), version, limit, freeing);
+            hasMore =
+                    reap(RELEASED, nowMs - (spaceIsScarce ? shortGraceMs : graceMs), mayPause, version, limit, freeing);
         }
         if (nowMs - startMs >= graceMs) {
-            hasMore |= reap(UNREFERENCED, nowMs, version, limit, freeing);
+            hasMore |= reap(UNREFERENCED, nowMs, mayPause, version, limit, freeing);
         }
         return hasMore;
     }
 
-    private boolean reap(byte kind, long untilMs, LongSupplier version, int limit, Freeing freeing) throws IOException {
+    private boolean reap(
+            byte kind, long untilMs, BooleanSupplier mayPause, LongSupplier version, int limit, Freeing freeing)
+            throws IOException {
         List<byte[]> due = due(kind, untilMs, limit);
         if (due.isEmpty()) {
             return false;
@@ -179,8 +185,7 @@ final class ExtentReaper {
         // its own.
         due.sort((a, b) -> Arrays.compareUnsigned(a, QUEUE_START_BYTES, a.length, b, QUEUE_START_BYTES, b.length));
         // With a backlog, pauses would keep the space for too long.
-        DutyCycle cycle =
-                new DutyCycle(due.size() == limit ? Duration.ZERO : MAX_PAUSES.dividedBy(due.size()), nanoTime);
+        DutyCycle cycle = new DutyCycle(due.size() == limit ? Duration.ZERO : MAX_PAUSE, nanoTime);
         for (byte[] queued : due) {
             ByteBuffer buffer = ByteBuffer.wrap(queued, 1, Long.BYTES + KEY_BYTES);
             long timeMs = buffer.getLong();
@@ -192,7 +197,9 @@ final class ExtentReaper {
                 }
                 forget(key, mark);
             }
-            cycle.endStep();
+            if (mayPause.getAsBoolean()) {
+                cycle.endStep();
+            }
         }
         synchronized (this) {
             // Marks that were made meanwhile have later times.

@@ -396,12 +396,14 @@ final class ExtentReconciler {
     }
 
     /** See {@link Replica#maintain}. */
-    void maintain(boolean beginsAudit, int auditRecords, boolean spaceIsScarce) throws IOException {
+    void maintain(boolean beginsAudit, int auditRecords, boolean spaceIsScarce, BooleanSupplier mayPause)
+            throws IOException {
         boolean awaitsReplay = awaited != null && nanoTime.getAsLong() - openedNanos < REPLAY_PATIENCE_NANOS;
         audit.round(beginsAudit, auditRecords, awaitsReplay);
         // Before extents are freed that the state of the former inventory has.
         saveInventory();
-        boolean isFreeingMore = reaper.reap(spaceIsScarce, this::version, MAX_FREED_AT_ONCE, this::freeIfUnreferenced);
+        boolean isFreeingMore =
+                reaper.reap(spaceIsScarce, mayPause, this::version, MAX_FREED_AT_ONCE, this::freeIfUnreferenced);
         extents.reclaim(spaceIsScarce, isFreeingMore);
     }
 

@@ -35,6 +35,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.StampedLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -433,11 +434,13 @@ public final class Replica {
      * @param beginsAudit begin to compare all extents with the state, after the audit that is under way
      * @param auditRecords how far an audit advances in this call
      * @param spaceIsScarce free released extents after a shorter grace, and give back all of their space
+     * @param mayPause whether freeing still has the time to pause for requests
      */
-    public void maintain(boolean beginsAudit, int auditRecords, boolean spaceIsScarce) throws IOException {
+    public void maintain(boolean beginsAudit, int auditRecords, boolean spaceIsScarce, BooleanSupplier mayPause)
+            throws IOException {
         if (lifecycle.isWorking()) {
             stateDirectory.copyManifest();
-            reconciler.maintain(beginsAudit, auditRecords, spaceIsScarce);
+            reconciler.maintain(beginsAudit, auditRecords, spaceIsScarce, mayPause);
         }
     }
 

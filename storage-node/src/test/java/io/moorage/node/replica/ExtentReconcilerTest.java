@@ -216,7 +216,7 @@ class ExtentReconcilerTest {
     }
 
     private void maintain(boolean beginsAudit) throws IOException {
-        reconciler.maintain(beginsAudit, 100, false);
+        reconciler.maintain(beginsAudit, 100, false, () -> false);
         runTasks();
     }
 

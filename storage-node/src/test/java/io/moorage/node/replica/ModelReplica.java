@@ -124,8 +124,8 @@ final class ModelReplica {
     }
 
     void maintain(boolean isAuditDue) {
-        unchecked(() ->
-                reconciler.maintain(isAuditDue, AUDIT_RECORDS, node.disk.freeBytes() < 2 * ModelNode.RESERVE_BYTES));
+        unchecked(() -> reconciler.maintain(
+                isAuditDue, AUDIT_RECORDS, node.disk.freeBytes() < 2 * ModelNode.RESERVE_BYTES, () -> false));
         reconciler.repair();
     }
 
