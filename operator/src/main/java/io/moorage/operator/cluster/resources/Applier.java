@@ -95,10 +95,12 @@ public final class Applier {
         if (obstacle.isPresent()) {
             return obstacle.get();
         }
-        if (desired instanceof StatefulSet set && StorageClassChange.isAsked((StatefulSet) actual, set)) {
+        // Throws if Kubernetes would reject the StatefulSet: then the claims must keep their size.
+        if (desired instanceof StatefulSet set
+                && StatefulSetUpdate.of((StatefulSet) actual, set) == StatefulSetUpdate.NEW_CLASS) {
             return recreate(set, context.getClient());
         }
-        boolean expanded = desired instanceof StatefulSet set && expandClaims((StatefulSet) actual, set, context);
+        boolean expanded = desired instanceof StatefulSet set && expandClaims(set, context);
         if (appliedStates.contains(actual, hashed.hash())) {
             return ApplyResult.of(expanded ? ApplyAction.CHANGED : ApplyAction.UNCHANGED);
         }
@@ -177,9 +179,7 @@ public final class Applier {
                         + " StorageCluster another name");
     }
 
-    private static boolean expandClaims(StatefulSet actual, StatefulSet desired, Context<?> context) {
-        // Throws if Kubernetes would reject the StatefulSet: then the claims must keep their size.
-        StatefulSetUpdate.of(actual, desired);
+    private static boolean expandClaims(StatefulSet desired, Context<?> context) {
         Set<PersistentVolumeClaim> cached = context.getSecondaryResources(PersistentVolumeClaim.class);
         List<PersistentVolumeClaim> claims =
                 cached.isEmpty() ? StatefulSetUpdate.claims(context.getClient(), desired) : List.copyOf(cached);
@@ -192,7 +192,7 @@ public final class Applier {
         if (actual == null || actual.getMetadata().getDeletionTimestamp() != null) {
             return ApplyResult.waiting(ServerSideApply.name(desired) + " is being recreated");
         }
-        if (StatefulSetUpdate.of(actual, desired) != StatefulSetUpdate.RECREATE) {
+        if (StatefulSetUpdate.of(actual, desired) == StatefulSetUpdate.IN_PLACE) {
             return ApplyResult.waiting(ServerSideApply.name(desired) + " has been recreated");
         }
         List<PersistentVolumeClaim> claims = StatefulSetUpdate.claims(client, desired);

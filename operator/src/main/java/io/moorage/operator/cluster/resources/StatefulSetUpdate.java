@@ -39,8 +39,10 @@ import org.slf4j.LoggerFactory;
 public enum StatefulSetUpdate {
     /** Kubernetes accepts the change as it is. */
     IN_PLACE,
-    /** The template of claims grows or gets another class: the StatefulSet has to be deleted and created around its pods. */
-    RECREATE;
+    /** The template of claims grows: the StatefulSet has to be deleted and created around its pods. */
+    RECREATE,
+    /** The template of claims gets another class. The StatefulSet is recreated too, but its claims are replaced and not enlarged. */
+    NEW_CLASS;
 
     public static final String STORAGE = "storage";
 
@@ -60,7 +62,7 @@ public enum StatefulSetUpdate {
                 before.getSelector().getMatchLabels(),
                 after.getSelector().getMatchLabels());
         requireUnchanged(desired, "volumeClaimTemplates", claimNames(before), claimNames(after));
-        StatefulSetUpdate update = StorageClassChange.isAsked(actual, desired) ? RECREATE : IN_PLACE;
+        StatefulSetUpdate update = IN_PLACE;
         for (int i = 0; i < after.getVolumeClaimTemplates().size(); i++) {
             PersistentVolumeClaim oldClaim = before.getVolumeClaimTemplates().get(i);
             PersistentVolumeClaim newClaim = after.getVolumeClaimTemplates().get(i);
@@ -79,7 +81,7 @@ public enum StatefulSetUpdate {
             }
             update = growth > 0 ? RECREATE : update;
         }
-        return update;
+        return StorageClassChange.isAsked(actual, desired) ? NEW_CLASS : update;
     }
 
     private static List<String> claimNames(StatefulSetSpec spec) {

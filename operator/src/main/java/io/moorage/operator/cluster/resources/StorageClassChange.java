@@ -1,8 +1,10 @@
 package io.moorage.operator.cluster.resources;
 
+import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
 import io.fabric8.kubernetes.api.model.ObjectReference;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaimSpec;
+import io.fabric8.kubernetes.api.model.PersistentVolumeList;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.api.model.storage.StorageClass;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -29,6 +31,7 @@ import org.slf4j.LoggerFactory;
 public final class StorageClassChange {
     private static final Logger LOG = LoggerFactory.getLogger(StorageClassChange.class);
     private static final String DEFAULT_CLASS = "storageclass.kubernetes.io/is-default-class";
+    private static final long VOLUMES_OF_A_PAGE = 500;
 
     private StorageClassChange() {}
 
@@ -109,10 +112,21 @@ public final class StorageClassChange {
 
     /** A binding is written to the PersistentVolume first, while its claim still looks unbound. */
     private static boolean isAnyReserved(KubernetesClient client, List<PersistentVolumeClaim> claims) {
-        return client.persistentVolumes().list().getItems().stream()
-                .map(volume -> volume.getSpec().getClaimRef())
-                .filter(Objects::nonNull)
-                .anyMatch(reference -> claims.stream().anyMatch(claim -> refersTo(reference, claim)));
+        ListOptionsBuilder options = new ListOptionsBuilder().withLimit(VOLUMES_OF_A_PAGE);
+        while (true) {
+            PersistentVolumeList page = client.persistentVolumes().list(options.build());
+            if (page.getItems().stream()
+                    .map(volume -> volume.getSpec().getClaimRef())
+                    .filter(Objects::nonNull)
+                    .anyMatch(reference -> claims.stream().anyMatch(claim -> refersTo(reference, claim)))) {
+                return true;
+            }
+            String next = page.getMetadata().getContinue();
+            if (next == null || next.isEmpty()) {
+                return false;
+            }
+            options.withContinue(next);
+        }
     }
 
     private static boolean refersTo(ObjectReference reference, PersistentVolumeClaim claim) {
