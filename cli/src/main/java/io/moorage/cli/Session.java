@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.LocalCluster;
+import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.Clients;
@@ -144,6 +145,15 @@ public final class Session {
                 .filter(url -> !url.isEmpty());
     }
 
+    public LocalClusterClient clusterClient() throws IOException {
+        return clientOf(cluster());
+    }
+
+    /** Returns a client of a local cluster's resources, which waits for an answer as long as {@code --timeout} allows. */
+    public LocalClusterClient clientOf(LocalCluster cluster) {
+        return new LocalClusterClient(cluster, timeout);
+    }
+
     /** Expands short names of nodes, such as node-1, if the cluster is the local one. */
     public String nodeName(String name) {
         return remoteApi().isPresent() ? name : LocalCluster.podName(name);
@@ -160,7 +170,7 @@ public final class Session {
                     local(cluster.get()),
                     timeout,
                     "see `" + moorage() + " status`; `" + cluster.get().startCommand(moorage())
-                            + "` starts what is not running",
+                            + "` restarts the processes that have stopped",
                     supervisorCheck(cluster.get()));
         }
         return Clients.of(

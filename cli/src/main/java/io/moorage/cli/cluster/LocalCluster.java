@@ -92,7 +92,7 @@ public final class LocalCluster {
         return cluster;
     }
 
-    /** Returns the command that starts what is not running. @param moorage the command with the options that select this cluster */
+    /** Returns the command that restarts stopped processes. @param moorage the command with the options that select this cluster */
     public String startCommand(String moorage) {
         return moorage + (isOneProcess() ? " serve" : " up");
     }

@@ -54,6 +54,7 @@ public final class LocalClusterClient {
     private static final int MAX_RESTARTS = 2;
 
     private final LocalCluster cluster;
+    private final Duration maxSilence;
     private final CachedClient kubernetes;
     private final CachedClient api = new CachedClient("see `moorage logs api`");
     private final Map<String, Integer> initialRestarts = new HashMap<>();
@@ -98,7 +99,14 @@ public final class LocalClusterClient {
         }
     }
 
+    /** For callers that repeat their requests, or that can do without an answer. */
     public LocalClusterClient(LocalCluster cluster) {
+        this(cluster, KUBERNETES_TIMEOUT);
+    }
+
+    /** @param timeout how long to wait for each answer of the supervisor; it gets at least 10 s */
+    public LocalClusterClient(LocalCluster cluster, Duration timeout) {
+        this.maxSilence = timeout.compareTo(KUBERNETES_TIMEOUT) > 0 ? timeout : KUBERNETES_TIMEOUT;
         this.cluster = cluster;
         this.kubernetes = new CachedClient("see `moorage logs supervisor`, or " + cluster.restartAdvice());
     }
@@ -108,7 +116,7 @@ public final class LocalClusterClient {
             return kubernetes
                     .of(cluster.kubernetes())
                     .http()
-                    .sendToOther(request.maxSilence(KUBERNETES_TIMEOUT), JsonNode.class);
+                    .sendToOther(request.maxSilence(maxSilence), JsonNode.class);
         } catch (Failure | ApiException caught) {
             Failure e = Failure.from(caught);
             boolean hasEnded = e.exitCode() == ExitCode.UNAVAILABLE

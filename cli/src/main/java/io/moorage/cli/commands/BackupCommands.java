@@ -63,7 +63,7 @@ public final class BackupCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            LocalClusterClient cluster = new LocalClusterClient(session.cluster());
+            LocalClusterClient cluster = session.clusterClient();
             if (cluster.find(RestorePlan.resource("Volume", volume)).isEmpty()) {
                 throw Failure.of(
                         ExitCode.NOT_FOUND,

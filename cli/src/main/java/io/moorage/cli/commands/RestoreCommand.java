@@ -143,8 +143,7 @@ public final class RestoreCommand extends CliCommand {
         }
         List<String> problems = new ArrayList<>(plan.losses());
         if (manifestsFor != null) {
-            List<PlannedResource> printed =
-                    keepKeys ? KeptKeys.addTo(resources, new LocalClusterClient(session.cluster())) : resources;
+            List<PlannedResource> printed = keepKeys ? KeptKeys.addTo(resources, session.clusterClient()) : resources;
             userNames.forEach((former, next) ->
                     RestorePlan.renameUser(printed, former, next).forEach(session::warn));
             printManifests(printed);
@@ -312,7 +311,7 @@ public final class RestoreCommand extends CliCommand {
     private record Destination(LocalClusterClient cluster, int nodes, Set<String> deletedVolumes) {}
 
     private Destination connect() throws IOException {
-        LocalClusterClient cluster = new LocalClusterClient(session.cluster());
+        LocalClusterClient cluster = session.clusterClient();
         int nodes = cluster.nodes().orElse(1);
         Set<String> deleted = new HashSet<>();
         session.client().volumes().listDeleted().forEach(volume -> deleted.add(volume.name()));

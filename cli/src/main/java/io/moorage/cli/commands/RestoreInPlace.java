@@ -53,7 +53,7 @@ final class RestoreInPlace {
 
     /** Waits for the outcome and prints it. Removes both resources afterwards, so that a failed restore is not retried unattended. */
     void run() throws IOException {
-        LocalClusterClient cluster = new LocalClusterClient(session.cluster());
+        LocalClusterClient cluster = session.clusterClient();
         if (cluster.find(RestorePlan.resource("Volume", request.volume)).isEmpty()) {
             throw Failure.of(
                     ExitCode.NOT_FOUND,

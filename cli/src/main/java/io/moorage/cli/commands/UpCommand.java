@@ -164,7 +164,7 @@ public final class UpCommand extends CliCommand {
             session.info("Stopping the cluster, which an older version of moorage has started without encryption");
             cluster.stop("TERM", session::warn);
         }
-        LocalClusterClient client = new LocalClusterClient(cluster);
+        LocalClusterClient client = session.clientOf(cluster);
         if (cluster.supervisor().isRunning() && client.isReady()) {
             session.info("The cluster in " + directory + " is running already.");
         } else {

@@ -131,6 +131,6 @@ final class WrappingKeySecret {
         if (session.remoteApi().isPresent()) {
             throw Failure.usage("this command reaches only the Secrets of the local cluster; " + remedy);
         }
-        return new LocalClusterClient(session.cluster());
+        return session.clusterClient();
     }
 }
