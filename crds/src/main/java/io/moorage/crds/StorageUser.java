@@ -146,7 +146,7 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
                     "Name of a Volume of the cluster. photo-* covers all Volumes whose names begin with photo-, also future ones, and * covers all.")
             @Required
             @Size(min = 1, max = 63)
-            @Pattern("^([a-z0-9][-.a-z0-9]*)?[*]?$")
+            @Pattern(ValidationRules.GRANTED_VOLUMES)
             String volume,
 
             @JsonPropertyDescription(

@@ -4,6 +4,9 @@ package io.moorage.crds;
  * Regular expressions and CEL rules of the schemas. The expressions use the common subset of RE2 (API server) and Java.
  */
 public final class ValidationRules {
+    /** The name of a volume, or the beginning of a name followed by an asterisk. */
+    public static final String GRANTED_VOLUMES = "^([a-z0-9][-.a-z0-9]*)?[*]?$";
+
     /** RFC 1123 label. */
     public static final String DNS_LABEL = "^[a-z0-9]([-a-z0-9]*[a-z0-9])?$";
 

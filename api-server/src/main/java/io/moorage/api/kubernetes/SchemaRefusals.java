@@ -41,7 +41,7 @@ final class SchemaRefusals {
         if (text.contains(ValidationRules.DNS_LABEL)) {
             return "use lower case letters, digits and hyphens, with a letter or digit at both ends";
         }
-        if (text.contains("^([a-z0-9][-.a-z0-9]*)?[*]?$")) {
+        if (text.contains(ValidationRules.GRANTED_VOLUMES)) {
             return "write the name of a volume, or the beginning of a name followed by *";
         }
         if (text.contains("should match '") || text.contains("does not match the regex")) {
