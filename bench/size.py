@@ -62,7 +62,7 @@ def main() -> int:
     add("--steps", nargs="*", choices=STEPS, default=STEPS, help="all need an earlier `fill`; `delete` removes the store")
     add("--rm-by-turns", action="store_true", help="finally compares the cost of `rm -r`, which nearly empties the smallest store")
     add("--work", type=Path, metavar="DIR", help="keeps the stores and their figures for a later run (default: a temporary one)")
-    add("--seconds", type=float, default=60, help="how long an idle store, and the puts beside each step, are observed")
+    add("--seconds", type=float, default=60, help="how long an idle store, and the puts beside most steps, are observed")
     add("--port-base", type=int, default=22000, help="100 ports for each size")
     add("--moorage", type=Path, required=True, help="the command")
     add("--class-path", required=True, help="of the generator")

@@ -202,7 +202,7 @@ class Steps:
 
     def delete(self) -> None:
         used = self.store.extent_bytes()
-        with Probe(self.store, self.seconds, COMMAND_START_SECONDS) as probe:
+        with Probe(self.store, self.files * MAX_SECONDS_PER_FILE, COMMAND_START_SECONDS) as probe:
             self.store.run("rm", "-r", "-f", f"{LARGE}:")
         self.note_puts("rm -r", probe)
         self.await_freeing("all files", used, 0.05 * used)
@@ -231,8 +231,8 @@ class Steps:
             first.join()
         # A start gives back the space that was reserved for the open file, which is less than 1%.
         wait_until("freeing begins", lambda: self.store.extent_bytes() < 0.99 * used, GRACE_SECONDS + START_SECONDS, 2)
-        with Probe(self.store, self.seconds) as probe:
-            limit = GRACE_SECONDS + self.files * MAX_SECONDS_PER_FILE
+        limit = GRACE_SECONDS + self.files * MAX_SECONDS_PER_FILE
+        with Probe(self.store, limit) as probe:
             wait_until("95% are free", lambda: self.store.extent_bytes() <= at_most, limit, 1)
         self.note(f"freeing {name}: time after the grace, s", time.monotonic() - deleted - GRACE_SECONDS)
         self.note_puts(f"freeing {name}", probe)
