@@ -7,12 +7,12 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.client.CallOptions;
 import io.moorage.client.FileOperations;
 import io.moorage.client.MoorageException;
+import io.moorage.protocol.DutyCycle;
 import io.moorage.protocol.v1.TreeChange;
 import io.moorage.sdk.model.FileListing;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Base64;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -20,6 +20,7 @@ import org.jspecify.annotations.NullMarked;
  * are cut by pages and not by time, so that a repeated request gets the same answer.
  *
  * <p>From the second part on, each page is followed by a pause of its own length. That leaves half of the group's time to other writes.
+ * While this server has other requests, the pauses are longer, because the nodes also need time to compact the deleted records.
  */
 @NullMarked
 final class TreeDeletion {
@@ -37,7 +38,8 @@ final class TreeDeletion {
     /** A group remembers a limited number of pages, so a request can be repeated for longer if they are large. */
     private static final int PAGE_OF_A_WHOLE = 1000;
 
-    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final int BUSY_PAUSE_FACTOR = 3;
+    private static final Duration MAX_PAUSE = Duration.ofMillis(200);
 
     private TreeDeletion() {}
 
@@ -49,8 +51,9 @@ final class TreeDeletion {
         exchange.audit().addOption("recursive");
         long deleted = 0;
         boolean hasMore = true;
+        DutyCycle cycle = new DutyCycle(MAX_PAUSE, System::nanoTime);
+        long requests = exchange.traffic().requestCount();
         for (long step = 0; hasMore && (!isPart || step < PAGES_OF_A_PART); step++) {
-            long beganNanos = System.nanoTime();
             TreeChange page;
             try {
                 page = store.deleteTree(
@@ -67,7 +70,9 @@ final class TreeDeletion {
             after = page.getNextStartAfter();
             hasMore = page.getMore();
             if (hasMore && cursor.startsWith(AFTER)) {
-                LockSupport.parkNanos(Math.min(System.nanoTime() - beganNanos, MAX_PAUSE_NANOS));
+                long formerRequests = requests;
+                requests = exchange.traffic().requestCount();
+                cycle.endStep(requests == formerRequests ? 1 : BUSY_PAUSE_FACTOR);
             }
         }
         if (hasMore) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.javalin.http.Context;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.limits.RequestAllowance;
+import io.moorage.api.limits.TrafficMeter;
 import io.moorage.api.security.Authorizer;
 import io.moorage.client.CallOptions;
 import io.moorage.protocol.DurationText;
@@ -75,6 +76,11 @@ public final class HttpExchange {
 
     public Context context() {
         return context;
+    }
+
+    /** Returns the traffic of all ports of this server. */
+    public TrafficMeter traffic() {
+        return pipeline.traffic();
     }
 
     public String requestId() {

@@ -13,6 +13,7 @@ import io.moorage.api.limits.RateLimiter;
 import io.moorage.api.limits.RequestAllowance;
 import io.moorage.api.limits.RequestAllowance.Outcome;
 import io.moorage.api.limits.RequestSlots;
+import io.moorage.api.limits.TrafficMeter;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SharedLimit;
@@ -175,6 +176,10 @@ public final class RequestPipeline {
     /** Like {@link #handle}, but is admitted however many requests are running. */
     public void probe(Context context, String operation, Handler handler) {
         run(context, operation, Traffic.UNCOUNTED, handler, true);
+    }
+
+    TrafficMeter traffic() {
+        return limiter.traffic();
     }
 
     /** Whether a handler has seen the request. Otherwise no route matched it. */

@@ -91,4 +91,9 @@ public final class TrafficMeter {
         }
         return new Counts(requests.sum(), errors.sum(), readBytes.sum(), writtenBytes.sum(), buckets);
     }
+
+    /** Returns how many requests for entries have ended since the start. */
+    public long requestCount() {
+        return requests.sum();
+    }
 }

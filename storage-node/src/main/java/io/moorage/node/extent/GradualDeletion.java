@@ -1,5 +1,6 @@
 package io.moorage.node.extent;
 
+import io.moorage.protocol.DutyCycle;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package io.moorage.node.extent;
+package io.moorage.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.moorage.node.extent;
+package io.moorage.protocol;
 
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
@@ -34,7 +34,12 @@ public final class DutyCycle {
 
     /** Ends a step, and begins the next one after the pause. */
     public void endStep() {
-        owedNanos += Math.min(maxPauseNanos, PAUSE_FACTOR * (nanoTime.getAsLong() - stepBeganNanos));
+        endStep(PAUSE_FACTOR);
+    }
+
+    /** As {@link #endStep()}, with a pause of so many times the length of the step. */
+    public void endStep(int pauseFactor) {
+        owedNanos += Math.min(maxPauseNanos, pauseFactor * (nanoTime.getAsLong() - stepBeganNanos));
         if (owedNanos >= MIN_PAUSE_NANOS) {
             sleep.accept(owedNanos);
             owedNanos = 0;
