@@ -173,7 +173,8 @@ public final class MoorageOperator implements AutoCloseable {
     private void exitAfterLostLeadership() {
         if (!stopping) {
             LOG.error("Lost leadership; exiting to restart as a candidate");
-            new Thread(() -> System.exit(EXIT_LOST_LEADERSHIP), "exit").start();
+            // An orderly stop would let running reconciliations write for 20 s beside the new leader.
+            Runtime.getRuntime().halt(EXIT_LOST_LEADERSHIP);
         }
     }
 
