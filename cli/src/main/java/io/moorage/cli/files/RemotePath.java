@@ -2,6 +2,7 @@ package io.moorage.cli.files;
 
 import io.moorage.cli.Failure;
 import io.moorage.cli.Session;
+import io.moorage.console.web.ShellLine;
 import io.moorage.protocol.PointInTime;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.sdk.FilesClient;
@@ -23,7 +24,7 @@ public record RemotePath(String volume, String state, String key) {
     private static final Pattern SYNTAX = Pattern.compile("([^:/@]+)(?:@([^:/].*)|(:.*))?", Pattern.DOTALL);
 
     /** As in the tools of AWS, the key is not percent-encoded. */
-    private static final Pattern S3_URL = Pattern.compile("s3://([^:/@]+)(?:/(.*))?", Pattern.DOTALL);
+    private static final Pattern S3_URL = Pattern.compile("[sS]3://([^:/@]+)(?:/(.*))?", Pattern.DOTALL);
 
     /** Creates a path in the present state. */
     public RemotePath(String volume, String key) {
@@ -61,7 +62,7 @@ public record RemotePath(String volume, String state, String key) {
     }
 
     static RemotePath parse(String text, boolean needsColon, StateNames states) {
-        if (text.startsWith("s3://")) {
+        if (text.startsWith("s3://") || text.startsWith("S3://")) {
             Matcher url = S3_URL.matcher(text);
             if (!url.matches()) {
                 throw notAPath(text);
@@ -88,7 +89,9 @@ public record RemotePath(String volume, String state, String key) {
     }
 
     private static Failure notAPath(String text) {
-        return Failure.usage("'" + text + "' does not name a volume; write VOLUME:PATH, as in photos:2026/a.jpg");
+        return Failure.usage(
+                "'" + text
+                        + "' does not name a volume; write VOLUME:PATH, as in photos:2026/a.jpg. `put` and `get` copy files from and to this machine");
     }
 
     /** Returns the files of this volume, in this state. */
@@ -143,6 +146,6 @@ public record RemotePath(String volume, String state, String key) {
 
     @Override
     public String toString() {
-        return volume + (state.isEmpty() ? "" : "@" + state) + ":" + key;
+        return ShellLine.path(volume, state, key);
     }
 }

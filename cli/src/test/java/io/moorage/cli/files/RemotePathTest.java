@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,10 +36,23 @@ class RemotePathTest {
     }
 
     @Test
+    void aPrintedPathNamesTheSameKey() {
+        Random random = new Random(1);
+        for (int i = 0; i < 5000; i++) {
+            StringBuilder key = new StringBuilder();
+            random.ints(random.nextInt(5), 0, 7).forEach(at -> key.append("//a:@ \n".charAt(at)));
+            RemotePath path = new RemotePath(
+                    random.nextBoolean() ? "s3" : "photos", random.nextBoolean() ? "" : "daily", key.toString());
+            assertThat(RemotePath.parseSource(path.toString())).isEqualTo(path);
+        }
+    }
+
+    @Test
     void anS3UrlNamesTheSameKey() {
         assertThat(RemotePath.parse("s3://photos/a b/%20@c:d")).isEqualTo(new RemotePath("photos", "a b/%20@c:d"));
         assertThat(RemotePath.parse("s3://photos"))
                 .isEqualTo(RemotePath.parse("s3://photos/"))
+                .isEqualTo(RemotePath.parse("S3://photos"))
                 .isEqualTo(new RemotePath("photos", ""));
         assertThat(RemotePath.parse("s3:/a")).isEqualTo(new RemotePath("s3", "a"));
     }

@@ -3,6 +3,7 @@ package io.moorage.console.files;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.console.web.Href;
+import io.moorage.console.web.ShellLine;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.PointInTime;
@@ -91,7 +92,7 @@ public record FileAddress(String volume, String path, String state) {
 
     /** Returns the form that the moorage command takes. */
     public String text() {
-        return volume + (isPresent() ? "" : "@" + state) + ":" + path;
+        return ShellLine.path(volume, state, path);
     }
 
     /** Returns the URL in the REST API, with more parameters. */

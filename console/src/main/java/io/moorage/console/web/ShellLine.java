@@ -26,4 +26,17 @@ public final class ShellLine {
     private static String quote(String word) {
         return PLAIN.matcher(word).matches() ? word : "'" + word.replace("'", "'\\''") + "'";
     }
+
+    /**
+     * Returns the argument by which the moorage command selects a key. The command ignores one slash after the colon, so a key that begins
+     * with a slash needs another form.
+     *
+     * @param state the name of a snapshot, or a time; "" for the present
+     */
+    public static String path(String volume, String state, String key) {
+        if (state.isEmpty()) {
+            return key.startsWith("/") ? "s3://" + volume + "/" + key : volume + ":" + key;
+        }
+        return volume + "@" + state + (key.startsWith("/") ? ":/" : ":") + key;
+    }
 }
