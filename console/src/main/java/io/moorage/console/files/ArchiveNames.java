@@ -30,16 +30,21 @@ final class ArchiveNames {
     static List<String> of(List<String> paths) {
         ArchiveNames names = new ArchiveNames();
         paths.forEach(path -> names.reserved.add(safe(path)));
+        // A path that needs no change keeps its name, even if an earlier path turns into the same one.
+        paths.stream().filter(path -> path.equals(safe(path))).forEach(names.given::add);
         return paths.stream().map(names::assign).toList();
     }
 
     private String assign(String path) {
         String wanted = safe(path);
         String name = wanted;
-        if (isDirectory(wanted) || !given.add(wanted)) {
+        if (isDirectory(wanted) || (!wanted.equals(path) && !given.add(wanted))) {
             String slash = wanted.endsWith("/") ? "/" : "";
+            int end = wanted.length() - slash.length();
+            int dot = wanted.lastIndexOf('.');
+            int extension = dot > wanted.lastIndexOf('/') + 1 ? dot : end;
             do {
-                name = wanted.substring(0, wanted.length() - slash.length()) + "~" + ++lastNumber;
+                name = wanted.substring(0, extension) + "~" + ++lastNumber + wanted.substring(extension, end);
             } while (isDirectory(name) || !reserved.add(name));
             name += slash;
         }

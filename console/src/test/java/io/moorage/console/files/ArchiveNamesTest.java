@@ -15,6 +15,12 @@ class ArchiveNamesTest {
     }
 
     @Test
+    void anAlteredNameNeverTakesThatOfAnotherFile() {
+        assertThat(ArchiveNames.of(List.of("n/a:b.txt", "n/a\\b.txt", "n/a_b.txt", "d.e/\t", "d.e/_")))
+                .containsExactly("n/a_b~2.txt", "n/a_b~3.txt", "n/a_b.txt", "d.e/_~4", "d.e/_");
+    }
+
+    @Test
     void noNameLeavesTheDirectory() {
         assertThat(ArchiveNames.of(List.of("../a", "/etc/b", "..\\c", "C:/d", "e/.. /./f", "g\n")))
                 .containsExactly("_/a", "_/etc/b", ".._c", "C_/d", "e/_/_/f", "g_");
