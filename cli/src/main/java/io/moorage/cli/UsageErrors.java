@@ -66,7 +66,8 @@ final class UsageErrors {
             return title() + " has no option '" + word + "'" + question;
         }
         if (command.subcommands().isEmpty()) {
-            return "'" + word + "' is one argument too many for " + title() + "; put a name with spaces in quotes";
+            return "'" + word + "' is one argument too many for " + title()
+                    + (word.contains(" ") ? "" : "; put a name with spaces in quotes");
         }
         return title() + " has no command '" + word + "'"
                 + (similar.isEmpty() ? "; choose one of " + subcommands(command) : question);

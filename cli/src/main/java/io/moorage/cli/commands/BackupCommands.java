@@ -50,7 +50,7 @@ public final class BackupCommands extends CliCommand.Group {
     static final class Create extends CliCommand {
         private static final List<String> FAILURES = List.of("CopyFailed", "SourceNotReady", "DeadlineExceeded");
 
-        @Parameters(paramLabel = "VOLUME", description = "name of the volume")
+        @Parameters(paramLabel = "VOLUME", converter = VolumeName.class, description = "name of the volume")
         private String volume;
 
         @Mixin

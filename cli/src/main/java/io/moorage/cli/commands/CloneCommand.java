@@ -32,7 +32,7 @@ final class CloneCommand extends CliCommand {
             description = "volume to clone; STATE is a snapshot, or a time such as -15m")
     private String source;
 
-    @Parameters(index = "1", paramLabel = "NAME", description = "name of the new volume")
+    @Parameters(index = "1", paramLabel = "NAME", converter = VolumeName.class, description = "name of the new volume")
     private String name;
 
     @Override

@@ -32,7 +32,7 @@ import picocli.CommandLine.Parameters;
                     + " or a restart of a server. After Ctrl-C it begins again."
         })
 public final class FsckCommand extends CliCommand {
-    @Parameters(paramLabel = "VOLUME", description = "name of the volume")
+    @Parameters(paramLabel = "VOLUME", converter = VolumeName.class, description = "name of the volume")
     private String volume;
 
     @Option(

@@ -109,7 +109,7 @@ final class KeyCommands {
             name = "encrypt",
             description = "Encrypts an existing volume, which stays in use, and waits until all its data is encrypted.")
     static final class Encrypt extends KeyChange {
-        @Parameters(paramLabel = "NAME", description = "name of the volume")
+        @Parameters(paramLabel = "NAME", converter = VolumeName.class, description = "name of the volume")
         private String name;
 
         @Option(
@@ -141,7 +141,7 @@ final class KeyCommands {
             name = "rotate-key",
             description = "Replaces the data key of an encrypted volume, and waits until all its data is rewritten.")
     static final class Rotate extends KeyChange {
-        @Parameters(paramLabel = "NAME", description = "name of the volume")
+        @Parameters(paramLabel = "NAME", converter = VolumeName.class, description = "name of the volume")
         private String name;
 
         @Option(
@@ -177,7 +177,7 @@ final class KeyCommands {
                 "It asks twice, and reads the answers from standard input. Backups and second sites have their own keys, and stay."
             })
     static final class Erase extends CliCommand {
-        @Parameters(paramLabel = "NAME", description = "name of the volume")
+        @Parameters(paramLabel = "NAME", converter = VolumeName.class, description = "name of the volume")
         private String name;
 
         @Override

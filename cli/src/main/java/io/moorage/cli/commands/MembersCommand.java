@@ -25,7 +25,7 @@ import picocli.CommandLine.ParentCommand;
         },
         subcommands = {MembersCommand.Add.class, MembersCommand.Remove.class, MembersCommand.Transfer.class})
 public final class MembersCommand extends CliCommand {
-    @Parameters(paramLabel = "VOLUME", description = "name of a volume")
+    @Parameters(paramLabel = "VOLUME", converter = VolumeName.class, description = "name of a volume")
     private String volume;
 
     private LogMembers group() throws IOException {

@@ -20,7 +20,7 @@ final class MountLeaseCommands {
 
     @Command(name = "mounts", description = "Lists the exclusive mounts of a volume, oldest first.")
     static final class Ls extends CliCommand {
-        @Parameters(paramLabel = "VOLUME", description = "name of the volume")
+        @Parameters(paramLabel = "VOLUME", converter = VolumeName.class, description = "name of the volume")
         private String volume = "";
 
         @Override
@@ -50,7 +50,11 @@ final class MountLeaseCommands {
                         + " machine still runs."
             })
     static final class End extends CliCommand {
-        @Parameters(index = "0", paramLabel = "VOLUME", description = "name of the volume")
+        @Parameters(
+                index = "0",
+                paramLabel = "VOLUME",
+                converter = VolumeName.class,
+                description = "name of the volume")
         private String volume = "";
 
         @Parameters(index = "1", paramLabel = "LEASE", description = "id of the lease, from `volume mounts`")

@@ -98,7 +98,7 @@ public final class SnapshotCommands extends CliCommand.Group {
 
     @Command(name = "ls", aliases = "list", description = "Lists the snapshots of a volume, oldest first.")
     static final class Ls extends CliCommand {
-        @Parameters(paramLabel = "VOLUME", description = "name of the volume")
+        @Parameters(paramLabel = "VOLUME", converter = VolumeName.class, description = "name of the volume")
         private String volume;
 
         @Override

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
         })
 @NullMarked
 final class UnlockedCommand extends CliCommand {
-    @Parameters(paramLabel = "NAME", description = "name of the volume")
+    @Parameters(paramLabel = "NAME", converter = VolumeName.class, description = "name of the volume")
     private String name = "";
 
     @Override

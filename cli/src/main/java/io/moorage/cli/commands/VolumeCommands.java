@@ -163,7 +163,10 @@ public final class VolumeCommands extends CliCommand.Group {
         @Mixin
         private Settings settings;
 
-        @Parameters(paramLabel = "NAME", description = "lower-case letters, digits and '-'")
+        @Parameters(
+                paramLabel = "NAME",
+                converter = VolumeName.class,
+                description = "lower-case letters, digits and '-'")
         private String name;
 
         @Option(
@@ -258,7 +261,7 @@ public final class VolumeCommands extends CliCommand.Group {
 
     @Command(name = "show", description = "Shows a volume's settings, size and replicas.")
     static final class Show extends CliCommand {
-        @Parameters(paramLabel = "NAME", description = "name of the volume")
+        @Parameters(paramLabel = "NAME", converter = VolumeName.class, description = "name of the volume")
         private String name;
 
         @Override
@@ -330,7 +333,7 @@ public final class VolumeCommands extends CliCommand.Group {
         @Mixin
         private Settings settings;
 
-        @Parameters(paramLabel = "NAME", description = "name of the volume")
+        @Parameters(paramLabel = "NAME", converter = VolumeName.class, description = "name of the volume")
         private String name;
 
         @Override
@@ -362,7 +365,7 @@ public final class VolumeCommands extends CliCommand.Group {
                         + " `moorage fsck` has found it."
             })
     static final class Unreadable extends CliCommand {
-        @Parameters(paramLabel = "NAME", description = "name of the volume")
+        @Parameters(paramLabel = "NAME", converter = VolumeName.class, description = "name of the volume")
         private String name;
 
         @Override
@@ -402,7 +405,7 @@ public final class VolumeCommands extends CliCommand.Group {
 
     @Command(name = "rm", aliases = "delete", description = "Deletes a volume, if it is empty.")
     static final class Rm extends CliCommand {
-        @Parameters(paramLabel = "NAME", description = "name of the volume")
+        @Parameters(paramLabel = "NAME", converter = VolumeName.class, description = "name of the volume")
         private String name;
 
         @Option(
@@ -419,7 +422,9 @@ public final class VolumeCommands extends CliCommand.Group {
                 remaining = session.client().volumes().delete(name, force).orElse(null);
             } catch (ApiException e) {
                 throw e.code().equals("not-empty")
-                        ? e.withMessage(e.getMessage() + "; --force deletes the volume with everything in it")
+                        ? e.withMessage(
+                                e.getMessage()
+                                        + "; --force deletes the volume with everything in it, unless Object Lock protects a version")
                         : e;
             }
             boolean removed = remaining == null;
