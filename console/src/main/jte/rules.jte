@@ -1,3 +1,5 @@
+@import io.moorage.api.security.Authorizer.Permission
+@import io.moorage.api.security.Authorizer.Scope
 @import io.moorage.api.volumes.RuleTexts
 @import io.moorage.console.volumes.RulesPage
 @import io.moorage.console.web.Href
@@ -11,6 +13,9 @@
 !{boolean isVersioned = volume.versioning().equals("enabled");}
 !{boolean isLocked = retention != null && retention.isOn();}
 @template.layouts.volumeTab(visit, volume, "rules", content = @`
+  @if(!visit.may(Permission.MANAGE, Scope.below(name, "")))
+    <p class="muted">Changing these rules needs Admin access to this volume. Ask an administrator for a grant.</p>
+  @endif
   <section class="card finding">
     <div><h2>Versioning is ${volume.versioning()}</h2><p class="muted">With versioning, each file keeps the versions that were replaced or deleted. ${isLocked ? "Object Lock keeps versioning enabled." : ""}</p></div>
     @if(!isLocked)

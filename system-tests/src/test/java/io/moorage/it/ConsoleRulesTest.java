@@ -50,8 +50,11 @@ class ConsoleRulesTest {
                     name + confirmed,
                     name + "&days=0" + confirmed,
                     name + "&days=3&prefix=logs/*" + confirmed,
+                    name + "&days=3&prefix=" + scene.volume + ":logs/" + confirmed,
+                    name + "&days=3&prefix=%09" + confirmed,
+                    "name=%02&days=3" + confirmed,
                     "name=cold&days=3" + confirmed)) {
-                assertThat(scene.post("expiry-add", bad, 400)).doesNotContain("spec.");
+                assertThat(scene.post("expiry-add", bad, 400)).doesNotContain("spec.", "XML");
             }
             scene.post("expiry-add", name + "&prefix=logs/&days=30&noncurrentDays=7" + confirmed, 200);
             for (String route : List.of("rules", "volume")) {
@@ -107,7 +110,8 @@ class ConsoleRulesTest {
                     scene.post(route, RETENTION + "&status=Enabled&name=a&days=1&confirm=" + scene.volume, 403);
                 }
             }
-            assertThat(writer.page("rules", "")).contains("may not read the lifecycle", "may not read the retention");
+            assertThat(writer.page("rules", ""))
+                    .contains("may not read the lifecycle", "may not read the retention", "needs Admin access");
         }
     }
 }

@@ -113,7 +113,8 @@ class ConsoleSelectionTest {
                     .containsEntry("d/a", "d/a")
                     .hasSize(2);
 
-            scene.post("selection-download", "item=d/&item=other", 403);
+            assertThat(scene.post("selection-download", "item=d/&item=other", 403))
+                    .contains("may not read this file");
             scene.post("selection-download", "item=d/a&item=d/gone/", 404);
             scene.deny("GetObject", "/d/empty");
             assertThat(scene.post("selection-download", "item=d/", 403))
@@ -158,7 +159,9 @@ class ConsoleSelectionTest {
             scene.administer("PATCH", "/storage/volumes/ticked-rights", "{'quota': {'entries': 2}}");
             assertThat(send(scene.login, "POST", "selection-restore?volume=ticked-rights", "deletedItem=d/b")
                             .body())
-                    .containsIgnoringCase("quota");
+                    .containsIgnoringCase("quota")
+                    .contains("without deleting this file");
+            scene.post("selection-delete", "item=d/gone/&confirm=delete", 404);
             assertThat(scene.keys()).containsExactly("d/kept/x", "other");
         }
     }

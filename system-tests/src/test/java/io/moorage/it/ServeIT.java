@@ -190,7 +190,9 @@ class ServeIT {
                 .contains(Base64.getEncoder().encodeToString(secret.getBytes(StandardCharsets.UTF_8)));
         assertThat(server.moorage(2, "restore", from, "--keep-keys")).contains("add --manifests");
         assertThat(server.moorage(2, "restore", from, "--replicas", "3")).contains("the cluster has 1 storage node");
-        server.moorage(0, "volume", "create", "private", "--encrypt");
+        server.moorage(0, "volume", "create", "s3://private", "--encrypt");
+        assertThat(server.moorage(2, "volume", "set", "s3://private/", "--erasure-coding", "4+2"))
+                .contains("move into a cluster");
         server.moorage(0, "put", file.toString(), "private:a");
         server.moorage(0, "backup", "create", "private", from);
         assertThat(server.moorage(

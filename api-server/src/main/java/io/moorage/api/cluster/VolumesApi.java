@@ -294,8 +294,9 @@ public final class VolumesApi {
 
     private static Duration historyWindow(long seconds) {
         if (seconds < 0 || seconds > MAX_HISTORY_WINDOW.toSeconds()) {
-            throw Problem.invalid("historyWindowSeconds is " + seconds + "; it must be 0 (no window) to "
-                    + MAX_HISTORY_WINDOW.toSeconds() + " (365 days)");
+            throw Problem.invalid("historyWindowSeconds is " + seconds
+                    + (seconds < 0 ? "" : " (" + Duration.ofSeconds(seconds).toDays() + " days)")
+                    + "; it must be 0 (no window) to " + MAX_HISTORY_WINDOW.toSeconds() + " (365 days)");
         }
         return Duration.ofSeconds(seconds);
     }

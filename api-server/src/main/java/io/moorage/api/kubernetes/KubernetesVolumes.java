@@ -323,6 +323,7 @@ final class KubernetesVolumes implements VolumeSettings {
                         .flatMap(cluster -> CodeChoice.of(setting, StorageNodes.zones(cluster))
                                 .refusal()));
         if (refusal.isPresent()) {
+            kubernetes.requireCluster("a volume cannot have erasure coding");
             throw new MoorageException(ErrorCode.ERROR_CODE_INVALID_ARGUMENT, "erasure coding: " + refusal.get());
         }
     }

@@ -43,8 +43,8 @@ public final class StoreMessages {
                             + "; " + size(found, 4) + " more do not fit: " + quotaAdvice(found.group(1))),
             new Rule(
                     "^volume '([^']+)' holds (\\d+ of at most \\d+ entries[^:]*: delete something or raise quota.entries)",
-                    found -> found.group() + " (spec.maxEntries of the Volume; `moorage volume set " + found.group(1)
-                            + " --quota-entries N`)"),
+                    found -> found.group() + " (`moorage volume set " + found.group(1)
+                            + " --quota-entries N`; on Kubernetes, the `maxEntries` of the Volume)"),
             new Rule(
                     "would have # bytes in # extents; at most # bytes and # extents are allowed",
                     found -> "would have " + size(found, 1) + " in " + found.group(2) + " extents; at most "
@@ -74,8 +74,8 @@ public final class StoreMessages {
 
     /** Returns the remedy for a volume whose quota of bytes is used up. */
     public static String quotaAdvice(String volume) {
-        return "delete files or their noncurrent versions, or raise quota.bytes (spec.size of the Volume; `moorage volume set "
-                + volume + " --quota SIZE`)";
+        return "delete files or their noncurrent versions, or raise quota.bytes (`moorage volume set " + volume
+                + " --quota SIZE`; on Kubernetes, the `size` of the Volume)";
     }
 
     private static String date(MatchResult found, int group) {

@@ -27,10 +27,10 @@ class StoreMessagesTest {
             | the retention would end at 1969-12-31T23:59:59Z, and it is 2026-12-27T02:36:02Z already; give a time in the future
             volume 'v' holds 943718 of at most 1048576 bytes; 3145728 more do not fit: delete something or raise quota.bytes \
             | volume 'v' holds 921.6 KiB of at most 1.0 MiB; 3.0 MiB more do not fit: delete files or their noncurrent versions, \
-            or raise quota.bytes (spec.size of the Volume; `moorage volume set v --quota SIZE`)
+            or raise quota.bytes (`moorage volume set v --quota SIZE`; on Kubernetes, the `size` of the Volume)
             volume 'v' holds 2 of at most 2 entries: delete something or raise quota.entries \
-            | volume 'v' holds 2 of at most 2 entries: delete something or raise quota.entries (spec.maxEntries of the Volume; \
-            `moorage volume set v --quota-entries N`)
+            | volume 'v' holds 2 of at most 2 entries: delete something or raise quota.entries \
+            (`moorage volume set v --quota-entries N`; on Kubernetes, the `maxEntries` of the Volume)
             'a' would have 2199023255552 bytes in 9 extents; at most 1099511627776 bytes and 8 extents are allowed \
             | 'a' would have 2.0 TiB in 9 extents; at most 1.0 TiB and 8 extents are allowed: use fewer or smaller parts
             'a' has 2097152 bytes in small pieces, as many appends leave them; at most 1048576 can be moved: download the file \

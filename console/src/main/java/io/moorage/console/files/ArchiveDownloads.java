@@ -133,8 +133,15 @@ public final class ArchiveDownloads {
 
     /** Checks that a file can be read, and returns when it was modified. */
     private static Instant head(Visit visit, FileAddress file) throws IOException {
-        return Instant.parse(
-                FileFacts.of(visit.api().call(read(visit, "HEAD", file))).modifiedAt());
+        try {
+            return Instant.parse(
+                    FileFacts.of(visit.api().call(read(visit, "HEAD", file))).modifiedAt());
+        } catch (Problem e) {
+            // The answer to a HEAD has no message.
+            throw e.status() == 403
+                    ? new Problem(403, "forbidden", "you may not read this file; ask an administrator for access")
+                    : e;
+        }
     }
 
     private static InternalRequest read(Visit visit, String method, FileAddress file) {

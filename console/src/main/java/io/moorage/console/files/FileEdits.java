@@ -11,6 +11,7 @@ import io.moorage.console.web.ShellLine;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
 import io.moorage.protocol.PercentCoding;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -103,7 +104,7 @@ public final class FileEdits {
     public static Outcome restoreVersion(Visit visit) throws IOException {
         FileAddress file = FileAddress.ofKey(visit);
         String version = visit.required("version");
-        visit.api().call(restoring(visit, file, version));
+        restore(visit, restoring(visit, file, version));
         return Outcome.done(file.page(), "A copy of that version is the current one.", copyCommand(file, version));
     }
 
@@ -115,13 +116,28 @@ public final class FileEdits {
                 .orElseThrow(() ->
                         Problem.notFound("no version with content was found; look for it in a snapshot or a backup"));
         try {
-            visit.api().call(restoring(visit, file, last.id()).header("If-None-Match", "*"));
+            restore(visit, restoring(visit, file, last.id()).header("If-None-Match", "*"));
         } catch (Problem e) {
             throw e.status() == 412
                     ? new Problem(412, "precondition-failed", "the file exists again; open it to choose a version")
                     : e;
         }
         return copyCommand(file, last.id());
+    }
+
+    /** The API's remedy for a full volume is to delete noncurrent versions, which would include the one that the user wants back. */
+    private static void restore(Visit visit, InternalRequest copy) throws IOException {
+        try {
+            visit.api().call(copy);
+        } catch (Problem e) {
+            throw e.status() == 507
+                    ? new Problem(
+                            507,
+                            "quota-exceeded",
+                            "a restore needs room for a copy, so make room without deleting this file's versions. The copy was refused: "
+                                    + Reasons.of(e))
+                    : e;
+        }
     }
 
     private static InternalRequest restoring(Visit visit, FileAddress file, String version) throws IOException {

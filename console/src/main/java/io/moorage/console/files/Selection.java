@@ -58,7 +58,9 @@ public record Selection(FileAddress directory, List<FileAddress> items) {
     public static Outcome delete(Visit visit) throws IOException {
         visit.confirm("delete");
         return of(visit, "item").change(visit, "Deleted", item -> {
-            FilesPage.remove(visit, item);
+            if (FilesPage.remove(visit, item) == 0) {
+                throw Problem.notFound("this folder no longer exists; reload the page");
+            }
             return FilesPage.removeCommand(item);
         });
     }

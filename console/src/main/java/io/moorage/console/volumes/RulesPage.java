@@ -107,14 +107,16 @@ public record RulesPage(
 
     public static Outcome addExpiry(Visit visit) throws IOException {
         String prefix = visit.param("prefix");
-        KeyPrefixes.findMistake(prefix).ifPresent(mistake -> {
+        refuseControlCharacters(visit, "name");
+        refuseControlCharacters(visit, "prefix");
+        findMistake(visit.required("volume"), prefix).ifPresent(mistake -> {
             throw Problem.invalid("the prefix '" + prefix + "' " + mistake);
         });
         LifecycleRule rule = LifecycleRuleBuilder.builder()
                 .id(visit.required("name"))
                 .prefix(prefix)
-                .expirationDays(days(visit, "days"))
-                .noncurrentDays(days(visit, "noncurrentDays"))
+                .expirationDays(days(visit, "days", "files"))
+                .noncurrentDays(days(visit, "noncurrentDays", "noncurrent versions"))
                 .build();
         if (rule.expirationDays() == null && rule.noncurrentDays() == null) {
             throw Problem.invalid(
@@ -125,6 +127,20 @@ public record RulesPage(
                 LifecycleDocument.of(new LifecycleConfiguration(List.of(rule))).bytes();
         visit.api().call(request(visit, "PUT", "lifecycle").asEdit().body(document));
         return changedLifecycle(visit, "The new " + RuleTexts.lifecycle(rule) + ".");
+    }
+
+    private static void refuseControlCharacters(Visit visit, String field) {
+        String typed = visit.param(field);
+        if (typed.chars().anyMatch(Character::isISOControl)) {
+            throw Problem.invalid("the " + field + " '" + Words.name(typed) + "' has a control character; remove it");
+        }
+    }
+
+    /** A blank at the end is no mistake: without it, the prefix "Copy of " would delete more files. */
+    private static Optional<String> findMistake(String volume, String prefix) {
+        return prefix.startsWith(volume + ":")
+                ? Optional.of("begins with the name of the volume; write only the path after the colon")
+                : KeyPrefixes.findMistake(prefix);
     }
 
     public static Outcome removeExpiry(Visit visit) throws IOException {
@@ -193,9 +209,11 @@ public record RulesPage(
         return new LockSetting(true, mode, period, unit);
     }
 
-    private static @Nullable Integer days(Visit visit, String field) {
+    private static @Nullable Integer days(Visit visit, String field, String kept) {
         String typed = visit.param(field).strip();
-        return typed.isEmpty() ? null : (int) HttpExchange.number("the number of days", typed, 1, MAX_DAYS);
+        return typed.isEmpty()
+                ? null
+                : (int) HttpExchange.number("the number of days to keep " + kept, typed, 1, MAX_DAYS);
     }
 
     private static String choice(Visit visit, String field, List<String> choices) {

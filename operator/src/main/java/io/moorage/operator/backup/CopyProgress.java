@@ -32,7 +32,7 @@ final class CopyProgress {
     /** Returns a clause that says how far a job is. The counts say what it has done, such as "3 entries". */
     static String describe(JobStatus job, String counts) {
         return job.getState() == JobState.JOB_STATE_QUEUED
-                ? "is queued; `moorage jobs` lists the jobs before it"
+                ? "the copy is queued; `moorage jobs` lists the jobs before it"
                 : counts + " so far; " + JobText.progress(job);
     }
 

@@ -151,7 +151,8 @@ public final class Documents {
         }
     }
 
-    private static String syntax(JsonProcessingException e, String source, String format) {
+    /** Says why a text cannot be parsed, and in which line. @param format such as "JSON" */
+    public static String syntax(JsonProcessingException e, String source, String format) {
         String message = Objects.requireNonNullElse(e.getOriginalMessage(), "");
         if (message.startsWith("Duplicate field ")) {
             return source + " has the key " + message.substring("Duplicate field ".length()) + " twice"

@@ -13,6 +13,7 @@ import io.moorage.api.s3.auth.PolicyCondition.Quantifier;
 import io.moorage.api.s3.http.Owner;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
+import io.moorage.protocol.config.Documents;
 import io.moorage.protocol.config.UserText;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -93,7 +94,7 @@ final class PolicyParser {
         try {
             return JSON.readTree(UserText.value(json.getBytes(StandardCharsets.UTF_8)));
         } catch (JsonProcessingException e) {
-            throw malformed(S3ErrorCode.MALFORMED_POLICY.message() + ": " + e.getOriginalMessage());
+            throw malformed(S3ErrorCode.MALFORMED_POLICY.message() + ": " + Documents.syntax(e, "the policy", "JSON"));
         }
     }
 

@@ -226,14 +226,14 @@ class BucketPolicyTest {
             "{\"Version\":\"2020-01-01\",\"Statement\":[]}",
             "null",
             "{} {}",
+            "{\"a\":[1}",
             "{\"Statement\":{},\"Statement\":{}}",
             "[".repeat(100),
             " ".repeat(BucketPolicy.MAX_BYTES + 1)
         }) {
-            assertThat(catchThrowableOfType(S3Exception.class, () -> BucketPolicy.parse(json, "bucket"))
-                            .code())
-                    .as(json.strip())
-                    .isEqualTo(S3ErrorCode.MALFORMED_POLICY);
+            S3Exception refused = catchThrowableOfType(S3Exception.class, () -> BucketPolicy.parse(json, "bucket"));
+            assertThat(refused.getMessage()).doesNotContain("Source:", "`");
+            assertThat(refused.code()).as(json.strip()).isEqualTo(S3ErrorCode.MALFORMED_POLICY);
         }
     }
 
