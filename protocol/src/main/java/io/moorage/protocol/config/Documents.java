@@ -151,7 +151,7 @@ public final class Documents {
         }
     }
 
-    /** Says why a text cannot be parsed, and in which line. @param format such as "JSON" */
+    /** Says why a text cannot be parsed in a format such as "JSON", and in which line. */
     public static String syntax(JsonProcessingException e, String source, String format) {
         String message = Objects.requireNonNullElse(e.getOriginalMessage(), "");
         if (message.startsWith("Duplicate field ")) {
