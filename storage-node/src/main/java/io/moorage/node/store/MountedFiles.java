@@ -89,8 +89,8 @@ final class MountedFiles {
     static void checkMountable(VolumeSpec spec, boolean isReady) {
         if (!spec.getMountable()) {
             throw Refusal.invalid("volume '" + spec.getName()
-                    + "' is not mountable; run `moorage volume set "
-                    + spec.getName() + " --mountable`, or on Kubernetes set `mountable: true` in its Volume");
+                    + "' is not mountable; set spec.mountable of its Volume, or run `moorage volume set "
+                    + spec.getName() + " --mountable`");
         }
         if (!isReady) {
             throw Refusal.of(
