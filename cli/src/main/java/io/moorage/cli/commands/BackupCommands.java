@@ -14,6 +14,7 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.Table;
 import io.moorage.cli.Units;
 import io.moorage.cli.cluster.LocalClusterClient;
+import io.moorage.cli.files.RemotePath;
 import io.moorage.crds.Moorage;
 import io.moorage.operator.backup.BackupReconciler;
 import io.moorage.protocol.Reasons;
@@ -135,7 +136,10 @@ public final class BackupCommands extends CliCommand.Group {
                 for (StoredBackup stored : opened.backups()) {
                     if (stored.id().equals(id)) {
                         MissingFiles.forEach(
-                                opened, stored, "", key -> session.warn("not in the backup: " + volume + ":" + key));
+                                opened,
+                                stored,
+                                "",
+                                key -> session.warn("not in the backup: " + new RemotePath(volume, key)));
                     }
                 }
             } catch (IOException | Failure e) {

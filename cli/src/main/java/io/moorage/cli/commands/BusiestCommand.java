@@ -3,6 +3,7 @@ package io.moorage.cli.commands;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Table;
+import io.moorage.cli.files.RemotePath;
 import io.moorage.protocol.ByteSize;
 import io.moorage.sdk.model.BusiestNames;
 import java.io.IOException;
@@ -41,7 +42,9 @@ public final class BusiestCommand extends CliCommand {
                         table,
                         "key",
                         new BusiestNames.Named(
-                                each.volume() + ":" + each.key(), each.requestsPerSecond(), each.bytesPerSecond())));
+                                new RemotePath(each.volume(), each.key()).toString(),
+                                each.requestsPerSecond(),
+                                each.bytesPerSecond())));
         session.print(table);
         return ExitCode.DONE;
     }

@@ -16,6 +16,7 @@ import io.moorage.cli.Units;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.commands.RestorePlan.PlannedResource;
+import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.StateNames;
 import io.moorage.crds.Moorage;
 import io.moorage.operator.backup.VolumeRestores;
@@ -280,7 +281,7 @@ public final class RestoreCommand extends CliCommand {
                         repository,
                         each.getValue(),
                         prefix,
-                        key -> session.warn("not in the backup: " + each.getKey() + ":" + key));
+                        key -> session.warn("not in the backup: " + new RemotePath(each.getKey(), key)));
                 plan.add(repository, each.getValue(), as == null ? each.getKey() : as, prefix);
             }
         }

@@ -109,9 +109,9 @@ final class LocalTree implements AutoCloseable {
         }
     }
 
-    /** Writes a key as a command takes it: one slash after the colon is not part of the key. */
+    /** Writes a key as a command takes it. */
     String show(String key) {
-        return source.withKey(key.startsWith("/") ? "/" + key : key).toString();
+        return source.withKey(key).toString();
     }
 
     /** Creates the directories of an entry. Returns the path for a file; empty for a directory, and after a reported failure. */

@@ -132,7 +132,7 @@ class TreeTransfersTest {
                 said.lines().filter(line -> line.contains("left out")).toList();
         assertThat(advice).hasSameSizeAs(leftOut);
         for (String line : advice) {
-            String place = line.substring(line.lastIndexOf(" 'tree-names:") + 2, line.lastIndexOf('\''));
+            String place = line.substring(line.lastIndexOf(" '") + 2, line.lastIndexOf('\''));
             Path other = directory.resolve("other-" + advice.indexOf(line));
             moorage(0, "get", "-r", place, other.toString());
             try (Stream<Path> files = Files.walk(other)) {
