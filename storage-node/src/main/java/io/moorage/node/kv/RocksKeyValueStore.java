@@ -17,6 +17,7 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.InfoLogLevel;
+import org.rocksdb.Options;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -25,6 +26,7 @@ import org.rocksdb.RocksObject;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 import org.rocksdb.Status;
+import org.rocksdb.TablePropertiesCollectorFactory;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -35,6 +37,9 @@ import org.rocksdb.WriteOptions;
 public final class RocksKeyValueStore implements KeyValueStore {
     private static final int MIB = 1024 * 1024;
     private static final byte[] DEFAULT_FAMILY = "default".getBytes(StandardCharsets.UTF_8);
+
+    /** A table is compacted if nine tenths of so many adjacent keys are deletions. Shorter runs are cheaper to step over. */
+    static final int DELETED_RUN = 50_000;
 
     private final RocksDB db;
     private final ColumnFamilyHandle mirror;
@@ -70,7 +75,7 @@ public final class RocksKeyValueStore implements KeyValueStore {
         for (Family family : Family.values()) {
             // The keys of reference counts are random, so in a large store each look-up reads a block for one record.
             int blockBytes = (family == Family.REFS ? 4 : 16) * 1024;
-            ColumnFamilyOptions familyOptions = own(new ColumnFamilyOptions()
+            ColumnFamilyOptions familyOptions = own(baseOptions(family)
                     .setTableFormatConfig(resources.newTableConfig().setBlockSize(blockBytes))
                     .setWriteBufferSize((family == Family.DATA ? 16 : 8) * MIB)
                     .setArenaBlockSize(RocksResources.ARENA_BLOCK_BYTES)
@@ -103,6 +108,24 @@ public final class RocksKeyValueStore implements KeyValueStore {
         } catch (RocksDBException e) {
             close();
             throw e;
+        }
+    }
+
+    /**
+     * Listings and the last page of a recursive delete step over deleted keys until these are compacted. By default RocksDB keeps more of
+     * them in a larger store, so the families that are listed compact a long run of deletions at once.
+     */
+    private static ColumnFamilyOptions baseOptions(Family family) {
+        if (family != Family.HEAD && family != Family.VERSIONS) {
+            return new ColumnFamilyOptions();
+        }
+        // The Java API has this setter only in Options. The copy shares ownership of the collector.
+        try (Options options = new Options();
+                TablePropertiesCollectorFactory collector =
+                        TablePropertiesCollectorFactory.NewCompactOnDeletionCollectorFactory(
+                                DELETED_RUN, DELETED_RUN * 9 / 10, 0)) {
+            options.setTablePropertiesCollectorFactory(List.of(collector));
+            return new ColumnFamilyOptions(options);
         }
     }
 

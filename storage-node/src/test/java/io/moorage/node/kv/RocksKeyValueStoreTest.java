@@ -1,14 +1,18 @@
 package io.moorage.node.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import com.google.common.primitives.Ints;
 import io.moorage.node.kv.KeyValueStore.Mutation;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -34,6 +38,25 @@ class RocksKeyValueStoreTest {
                             .mapToLong(file -> file.toFile().length())
                             .sum())
                     .isBetween(1L, 10L * valueBytes);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"HEAD", "VERSIONS"})
+    void longRunOfDeletedKeysIsCompactedWithoutFurtherWrites(Family family, @TempDir Path directory)
+            throws IOException {
+        try (RocksResources resources = new RocksResources(1 << 20, 16 << 20);
+                RocksKeyValueStore store = RocksKeyValueStore.open(directory, resources)) {
+            for (byte[] value : new byte[][] {new byte[1], null}) {
+                store.write(
+                        List.of(),
+                        IntStream.range(0, RocksKeyValueStore.DELETED_RUN)
+                                .mapToObj(key -> new Mutation(family, Ints.toByteArray(key), value))
+                                .toList());
+                store.flush();
+            }
+            await().atMost(Duration.ofMinutes(1))
+                    .untilAsserted(() -> assertThat(directory).isDirectoryNotContaining("glob:**.sst"));
         }
     }
 
