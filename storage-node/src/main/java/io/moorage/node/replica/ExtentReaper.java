@@ -185,7 +185,8 @@ final class ExtentReaper {
         // its own.
         due.sort((a, b) -> Arrays.compareUnsigned(a, QUEUE_START_BYTES, a.length, b, QUEUE_START_BYTES, b.length));
         // With a backlog, pauses would keep the space for too long.
-        DutyCycle cycle = new DutyCycle(due.size() == limit ? Duration.ZERO : MAX_PAUSE, nanoTime);
+        boolean hasBacklog = due.size() == limit;
+        DutyCycle cycle = new DutyCycle(MAX_PAUSE, nanoTime);
         for (byte[] queued : due) {
             ByteBuffer buffer = ByteBuffer.wrap(queued, 1, Long.BYTES + KEY_BYTES);
             long timeMs = buffer.getLong();
@@ -197,7 +198,7 @@ final class ExtentReaper {
                 }
                 forget(key, mark);
             }
-            if (mayPause.getAsBoolean()) {
+            if (!hasBacklog && mayPause.getAsBoolean()) {
                 cycle.endStep();
             }
         }
@@ -205,7 +206,7 @@ final class ExtentReaper {
             // Marks that were made meanwhile have later times.
             earliestMs.put(kind, lastMs);
         }
-        return due.size() == limit;
+        return hasBacklog;
     }
 
     /** Lists only the first page under the lock, for which the apply thread would wait. */

@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -77,6 +78,21 @@ class ExtentReaperTest {
         assertThat(notes.reads).isEqualTo(1 + 3L * count);
         assertThat(reaper.releasedBytes()).isZero();
         assertThat(notes.size()).isEqualTo(1);
+    }
+
+    @Test
+    void onlyARoundWithoutABacklogPauses() throws IOException {
+        for (int i = 0; i < 15; i++) {
+            reaper.released(new ExtentKey(1, 2, i), 100, 1);
+        }
+        pass(Duration.ofHours(1));
+        AtomicLong pauses = new AtomicLong();
+        BooleanSupplier mayPause = () -> pauses.incrementAndGet() > 0;
+        assertThat(reaper.reap(false, mayPause, () -> 10, 10, key -> {})).isTrue();
+        assertThat(pauses).hasValue(0);
+        assertThat(reaper.reap(false, mayPause, () -> 10, 10, key -> {})).isFalse();
+        assertThat(pauses).hasValue(5);
+        assertThat(reaper.releasedBytes()).isZero();
     }
 
     @Test
