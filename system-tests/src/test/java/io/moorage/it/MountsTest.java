@@ -276,7 +276,7 @@ class MountsTest {
         }
         MountCalls mount = mount(S3Fixture.alice(), "");
         assertThat(mount.call(describing(""), new byte[0]).response().getMessage())
-                .contains("is not mountable", "--mountable");
+                .contains("is not mountable; run `moorage volume set " + volume + " --mountable`");
         assertStatus(json("PATCH", "/storage/volumes/" + volume, "{'mountable':true}"), 200);
         assertThat(mount.names(FileRef.newBuilder().setId(mount.open()))).containsExactly("a", "e");
         assertThat(mount.names(FileRef.newBuilder()

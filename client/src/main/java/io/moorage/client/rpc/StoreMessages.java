@@ -57,6 +57,9 @@ public final class StoreMessages {
             new Rule(
                     "must be completed within #(: send it again, in smaller parts)",
                     found -> "must be completed within " + found.group(1) + " minutes" + found.group(2)),
+            new Rule(
+                    "set spec.mountable of its Volume, or (run `moorage volume set \\S+ --mountable`)",
+                    found -> found.group(1) + "; on Kubernetes, set `mountable` in the Volume"),
             new Rule("^the time to live of a lease is # ms; it must be # to #", found -> found.group() + " ms"));
 
     private StoreMessages() {}
