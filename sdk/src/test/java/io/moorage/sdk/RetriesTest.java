@@ -162,6 +162,16 @@ class RetriesTest {
     }
 
     @Test
+    void adviceOfTheServerIsNotRepeated() {
+        script.add(answer(
+                503,
+                "{\"type\":\"https://moorage.io/problems/unavailable\",\"mayHaveTakenEffect\":true,"
+                        + "\"detail\":\"look before you repeat it\"}"));
+        assertThatThrownBy(() -> api.snapshots("v").create("s")).hasMessageEndingWith("look before you repeat it");
+        assertThat(requests).hasSize(1);
+    }
+
+    @Test
     void errorsAreTyped() {
         script.addAll(List.of(
                 problem(412, "precondition-failed"),

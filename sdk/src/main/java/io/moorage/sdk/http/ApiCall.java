@@ -359,8 +359,11 @@ final class ApiCall<T> {
 
     private void pause(ApiException failure, Duration elapsed, long silentMs) {
         if (isInDoubt && !request.idempotent()) {
+            String message = String.valueOf(failure.getMessage());
+            boolean hasAdvice = message.contains("before you repeat it");
             throw failure.with(
-                    failure.getMessage() + "; the request may have taken effect: check before you repeat it", true);
+                    hasAdvice ? message : message + "; the request may have taken effect: check before you repeat it",
+                    true);
         }
         OptionalLong millis = budget.recordFailure(elapsed, silentMs, retryAfterSeconds);
         if (millis.isEmpty() || !request.body().isRepeatable()) {
