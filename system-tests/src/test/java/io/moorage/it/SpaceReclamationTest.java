@@ -15,17 +15,21 @@ import io.moorage.client.kv.Kv.KvPutOptions;
 import io.moorage.client.kv.KvOperations;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReleasePin;
+import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.testkit.DiskDamage;
+import io.moorage.testkit.Healer;
 import io.moorage.testkit.InProcessCluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -110,18 +114,64 @@ class SpaceReclamationTest {
                 cluster.start(other);
                 cluster.start(stopped);
             } else {
-                // A follower learns from its leader, a little later, how far the other follower is.
-                await().atMost(Duration.ofSeconds(60)).until(() -> {
-                    put(volume, "g", content(1), patient);
-                    cluster.stop(stopped);
-                    long first = firstLogIndex(cluster.directory(stopped), group);
-                    cluster.start(stopped);
-                    return first > 0;
-                });
+                restartUntilLogIsShort(cluster, volume, stopped, patient);
             }
             cluster.awaitReady("v");
             assertThat(get(volume, "f0", patient)).isEqualTo(content(60_000));
         }
+    }
+
+    @Test
+    void lostDiskHealsAfterAllMembersHaveDeletedTheirLogs() throws Exception {
+        try (InProcessCluster cluster =
+                new InProcessCluster(directory, 3, Map.of("MOORAGE_RAFT_LOG_SEGMENT_BYTES", "8MiB"))) {
+            VolumeStore volume = cluster.volume("v");
+            GroupId group = volume.volume().group();
+            CallOptions patient = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(60));
+            for (int i = 0; i < 200; i++) {
+                put(volume, "f" + i, content(60_000), patient);
+            }
+            for (int node = 0; node < 3; node++) {
+                restartUntilLogIsShort(cluster, volume, node, patient);
+            }
+            cluster.stop(0);
+            DiskDamage.deleteTree(cluster.directory(0));
+            cluster.start(0);
+            String newId = cluster.node(0).identity().id();
+            try (Healer healer = new Healer(cluster.client())) {
+                await().atMost(Duration.ofMinutes(2))
+                        .until(() -> cluster.replica(0, group).stream()
+                                .flatMap(replica -> replica.getMembersList().stream())
+                                .anyMatch(member -> member.getNodeId().equals(newId)));
+                cluster.awaitReady("v");
+            }
+            cluster.stop(1);
+            put(volume, "with-the-new-member", content(1), patient);
+            cluster.stop(2);
+            assertThat(get(volume, "f0", patient.withConsistency(Consistency.CONSISTENCY_EVENTUAL)))
+                    .isEqualTo(content(60_000));
+        }
+    }
+
+    /** A follower learns from its leader, a little later, how far the other follower is. */
+    private static void restartUntilLogIsShort(
+            InProcessCluster cluster, VolumeStore volume, int node, CallOptions call) {
+        GroupId group = volume.volume().group();
+        await().atMost(Duration.ofMinutes(2)).until(() -> {
+            put(volume, "g", content(1), call);
+            long written = appliedIndex(cluster, cluster.leader(group), group);
+            // A member that has applied nothing since its start takes no snapshot when it stops.
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> IntStream.range(0, 3).allMatch(each -> appliedIndex(cluster, each, group) >= written));
+            cluster.stop(node);
+            long first = firstLogIndex(cluster.directory(node), group);
+            cluster.start(node);
+            return first > 0;
+        });
+    }
+
+    private static long appliedIndex(InProcessCluster cluster, int node, GroupId group) {
+        return cluster.replica(node, group).map(ReplicaInfo::getAppliedIndex).orElse(-1L);
     }
 
     /** Segments are named log_FIRST-LAST and log_inprogress_FIRST. Returns 0 if the only one is being renamed. */
