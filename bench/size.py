@@ -16,7 +16,7 @@ from pathlib import Path
 from comparison import BenchError
 from sizes.steps import STEPS, Steps
 from sizes.stores import Cluster, Serve, Store
-from sizes.turns import delete_by_turns
+from sizes.turns import check_by_turns, delete_by_turns
 
 STORES: dict[str, type[Store]] = {"serve": Serve, "cluster": Cluster}
 
@@ -60,6 +60,7 @@ def main() -> int:
     add("--stores", nargs="+", choices=STORES, default=list(STORES))
     add("--extents", nargs="+", type=int, default=[300_000, 3_000_000], metavar="N")
     add("--steps", nargs="*", choices=STEPS, default=STEPS, help="all need an earlier `fill`; `delete` removes the store")
+    add("--fsck-by-turns", action="store_true", help="compares the cost of `fsck --quick` after the steps, without puts beside it")
     add("--rm-by-turns", action="store_true", help="finally compares the cost of `rm -r`, which nearly empties the smallest store")
     add("--work", type=Path, metavar="DIR", help="keeps the stores and their figures for a later run (default: a temporary one)")
     add("--seconds", type=float, default=60, help="how long an idle store, and the puts beside most steps, are observed")
@@ -67,14 +68,16 @@ def main() -> int:
     add("--moorage", type=Path, required=True, help="the command")
     add("--class-path", required=True, help="of the generator")
     options = parser.parse_args()
-    if options.rm_by_turns and "delete" in options.steps:
-        parser.error("--rm-by-turns needs the stores that the step `delete` removes; add --steps fill")
+    if (options.fsck_by_turns or options.rm_by_turns) and "delete" in options.steps:
+        parser.error("--fsck-by-turns and --rm-by-turns need the stores that the step `delete` removes; add --steps fill")
     try:
         with tempfile.TemporaryDirectory() as temporary:
             work = (options.work or Path(temporary)).absolute()
             work.mkdir(parents=True, exist_ok=True)
             for name in options.stores:
                 measured = [measure(name, files, work, options) for files in options.extents]
+                if options.fsck_by_turns:
+                    check_by_turns(measured)
                 if options.rm_by_turns:
                     delete_by_turns(measured)
                 print_table(name, options.extents, [steps.figures for steps in measured])

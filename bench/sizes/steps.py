@@ -132,6 +132,7 @@ class Steps:
         probes[0].latencies = [latency for probe in probes for latency in probe.latencies]
         if len(probes[0].latencies) >= MIN_PUTS:
             self.note(f"{name}: p99 of puts, ms", probes[0].p99_ms())
+            self.note(f"{name}: slowest put, ms", 1000 * max(probes[0].latencies))
             self.note(f"{name}: puts that failed", sum(probe.failures for probe in probes))
 
     def fsck(self) -> None:
