@@ -10,12 +10,10 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +31,9 @@ import org.slf4j.LoggerFactory;
  * Gives the space of freed extents back to the file system. Each run deletes all files without live extents. Into the others
  * it punches a hole for each piece of garbage that the index lists, which needs neither copies nor free space. Where a start has found
  * garbage, the index does not know the places; they are found from the headers of that file.
+ *
+ * <p>A long deletion empties one file after another. Such a file gets no holes: deleting it takes a few requests to the disk, while its
+ * holes would take thousands.
  *
  * <p>If the file system cannot punch holes, a run rewrites the file with the most garbage, if more than half of it is garbage: it
  * copies the live extents to the active file, verifying them, and then deletes the file. The file that the index names always has
@@ -70,10 +71,7 @@ final class ExtentCompaction {
     private final ExtentIndex index;
     private final SpaceUsage usage;
     private final Disk disk;
-    private final InstantSource clock;
-
-    /** When a run first saw the present garbage of a file. */
-    private final Map<SpaceUsage.FileId, Instant> garbageSince = new HashMap<>();
+    private final GarbageGrowth growth;
 
     private volatile boolean canPunchHoles = true;
     private long pausedUntilNanos = System.nanoTime();
@@ -84,15 +82,13 @@ final class ExtentCompaction {
         this.index = index;
         this.usage = usage;
         this.disk = disk;
-        this.clock = clock;
+        this.growth = new GarbageGrowth(clock);
     }
 
     /** See {@link ExtentStore#reclaim(boolean, boolean)}. */
     void run(boolean spaceIsScarce, boolean isFreeingMore) throws IOException {
+        growth.observe(usage.files());
         for (SpaceUsage.FileUsage file : usage.files()) {
-            if (file.garbage() > 0) {
-                garbageSince.putIfAbsent(file.id(), clock.instant());
-            }
             if (store.isActive(file.volume(), file.file())
                     && isWorthSealing(file, spaceIsScarce)
                     && (file.live() == 0
@@ -101,18 +97,12 @@ final class ExtentCompaction {
                 store.seal(file.volume());
             }
         }
-        garbageSince
-                .keySet()
-                .retainAll(usage.files().stream()
-                        .filter(file -> file.garbage() > 0)
-                        .map(SpaceUsage.FileUsage::id)
-                        .collect(Collectors.toSet()));
         // Counted after the seals: no extent is added to any of these files from now on.
         List<SpaceUsage.FileUsage> files = closedFiles();
         deleteFiles(files.stream().filter(file -> file.live() == 0).toList());
         List<SpaceUsage.FileUsage> partly = files.stream()
                 .filter(file -> file.live() > 0 && file.garbage() > (canPunchHoles ? 0 : file.live()))
-                .filter(file -> !isFreeingMore || spaceIsScarce || hasOldGarbage(file))
+                .filter(file -> spaceIsScarce || hasOldGarbage(file) || !(isFreeingMore || growth.isEmptying(file)))
                 .sorted(Comparator.comparingLong(SpaceUsage.FileUsage::garbage).reversed())
                 .toList();
         if (canPunchHoles) {
@@ -139,8 +129,7 @@ final class ExtentCompaction {
     }
 
     private boolean hasOldGarbage(SpaceUsage.FileUsage file) {
-        Instant since = garbageSince.get(file.id());
-        return since != null && !clock.instant().isBefore(since.plus(MAX_GARBAGE_AGE));
+        return growth.age(file).compareTo(MAX_GARBAGE_AGE) >= 0;
     }
 
     private void deleteFiles(List<SpaceUsage.FileUsage> files) throws IOException {

@@ -14,7 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -39,6 +39,7 @@ import org.rocksdb.RocksDB;
 /** Counts the work of starts and of freeing, and checks that the counts in the index never cost a live extent. */
 @NullMarked
 class ExtentStoreGrowthTest {
+    private static final Duration ROUND = Duration.ofSeconds(5);
     private static final int LENGTH = 100;
     private static final long RECORD = ExtentFormat.recordBytes(LENGTH);
     private static final ExtentStore.Options TEN_PER_FILE =
@@ -49,6 +50,7 @@ class ExtentStoreGrowthTest {
     private Path directory;
     private ExtentStore store;
     private final AtomicInteger holes = new AtomicInteger();
+    private Instant now = Instant.now();
     private int copies;
     private ExtentRecovery.Limits limits = ExtentRecovery.Limits.DEFAULT;
 
@@ -80,8 +82,7 @@ class ExtentStoreGrowthTest {
                 return true;
             }
         };
-        return ExtentStore.open(
-                directory, TEN_PER_FILE, InstantSource.system(), Runnable::run, disk, resources, limits);
+        return ExtentStore.open(directory, TEN_PER_FILE, () -> now, Runnable::run, disk, resources, limits);
     }
 
     @ParameterizedTest
@@ -108,13 +109,13 @@ class ExtentStoreGrowthTest {
             store.free(key(id));
         }
         restart();
-        store.reclaim(/* spaceIsScarce= */ false, /* isFreeingMore= */ false);
+        runRounds(2);
         assertThat(holes).hasValue(count / 2);
 
         kill();
         assertThat(store.stats().garbageBytes()).isZero();
         store.free(key(0));
-        store.reclaim(/* spaceIsScarce= */ false, /* isFreeingMore= */ false);
+        runRounds(2);
         assertThat(holes).hasValue(count / 2 + 1);
         assertReadable(2, count, 2);
     }
@@ -127,12 +128,46 @@ class ExtentStoreGrowthTest {
             store.free(key(id));
         }
         store.reclaim(false, true);
+        store.reclaim(false, true);
         assertThat(holes).hasValue(0);
         assertThat(store.stats().garbageBytes()).isEqualTo(5 * RECORD);
 
         store.reclaim(true, true);
         assertThat(holes).hasValue(5);
         assertReadable(15, 30, 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {30, 300})
+    void aLongDeletionPunchesHolesOnlyIntoTheFileWhereItEnds(int count) throws Exception {
+        write(0, count);
+        restart();
+        Random random = new Random(count);
+        for (int id = 0; id < count - 4; id++) {
+            store.free(key(id));
+            runRounds(random.nextInt(2));
+        }
+        assertThat(holes).hasValue(0);
+
+        runRounds(2);
+        assertThat(holes).hasValue(6);
+        assertThat(store.stats().garbageBytes()).isZero();
+        assertReadable(count - 4, count, 1);
+    }
+
+    /** A negative pause is a clock that is set back. */
+    @ParameterizedTest
+    @ValueSource(ints = {40, 70, -40})
+    void aSlowDeletionDoesNotKeepItsGarbage(int pauseSeconds) throws Exception {
+        write(0, 10);
+        restart();
+        for (int id = 0; id < 9; id++) {
+            store.free(key(id));
+            runRounds(1);
+            now = now.plusSeconds(pauseSeconds);
+            long waiting = store.stats().garbageBytes() / RECORD;
+            assertThat(waiting * Math.abs(pauseSeconds)).isLessThan(GarbageGrowth.MAX_EMPTYING.toSeconds());
+        }
     }
 
     @Test
@@ -145,7 +180,7 @@ class ExtentStoreGrowthTest {
         kill();
 
         assertThat(store.find(key(1))).isEmpty();
-        store.reclaim(/* spaceIsScarce= */ false, /* isFreeingMore= */ false);
+        runRounds(2);
         assertThat(holes).hasValue(3);
         assertReadable(0, 6, 2);
     }
@@ -168,7 +203,7 @@ class ExtentStoreGrowthTest {
 
         assertThat(store.notes().get(IndexNotes.inventoryKey())).isNull();
         assertThat(store.stats().liveBytes()).isEqualTo(28 * RECORD);
-        store.reclaim(/* spaceIsScarce= */ false, /* isFreeingMore= */ false);
+        runRounds(2);
         assertThat(holes).hasValue(2);
         assertReadable(1, 29, 1);
         restart();
@@ -339,6 +374,13 @@ class ExtentStoreGrowthTest {
         restart();
         assertThat(store.notes().get(IndexNotes.inventoryKey())).isNull();
         assertThat(store.stats().liveBytes()).isEqualTo(10 * RECORD);
+    }
+
+    private void runRounds(int rounds) throws IOException {
+        for (int round = 0; round < rounds; round++) {
+            store.reclaim(/* spaceIsScarce= */ false, /* isFreeingMore= */ false);
+            now = now.plus(ROUND);
+        }
     }
 
     private void restart() throws IOException {

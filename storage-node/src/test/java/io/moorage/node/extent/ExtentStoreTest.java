@@ -368,6 +368,8 @@ class ExtentStoreTest {
             store.free(keys.get(i));
         }
         store.reclaim(/* spaceIsScarce= */ false, /* isFreeingMore= */ false);
+        // The second run finds that the file loses no more extents.
+        store.reclaim(/* spaceIsScarce= */ false, /* isFreeingMore= */ false);
         assertThat(store.stats().garbageBytes()).isZero();
         Path file;
         try (var files = Files.list(directory.resolve("volumes/1"))) {
