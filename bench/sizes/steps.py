@@ -203,9 +203,13 @@ class Steps:
 
     def delete(self) -> None:
         used = self.store.extent_bytes()
-        with Probe(self.store, self.files * MAX_SECONDS_PER_FILE, COMMAND_START_SECONDS) as probe:
+        with (
+            Probe(self.store, GRACE_SECONDS, COMMAND_START_SECONDS) as early,
+            Probe(self.store, self.files * MAX_SECONDS_PER_FILE, COMMAND_START_SECONDS + GRACE_SECONDS) as late,
+        ):
             self.store.run("rm", "-r", "-f", f"{LARGE}:")
-        self.note_puts("rm -r", probe)
+        self.note_puts("rm -r", early)
+        self.note_puts("rm -r while its first files are freed", late)
         self.await_freeing("all files", used, 0.05 * used)
 
     def count_files(self) -> int:
