@@ -285,11 +285,8 @@ class FullDiskTest {
 
     private void assertCompleteWithoutPeers(int node, int written) throws IOException {
         cluster.awaitReady("v");
-        await().atMost(LIMIT).until(() -> {
-            long end = replica(cluster.leader(volume.volume().group())).getAppliedIndex();
-            ReplicaInfo replica = replica(node);
-            return replica.getState() == ReplicaState.REPLICA_STATE_READY && replica.getAppliedIndex() >= end;
-        });
+        cluster.awaitApplied(volume.volume().group(), node);
+        await().atMost(LIMIT).until(() -> replica(node).getState() == ReplicaState.REPLICA_STATE_READY);
         for (int other = 0; other < 3; other++) {
             if (other != node) {
                 cluster.stop(other);

@@ -19,7 +19,6 @@ import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReleasePin;
-import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.Healer;
@@ -29,7 +28,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -159,19 +157,13 @@ class SpaceReclamationTest {
         GroupId group = volume.volume().group();
         await().atMost(Duration.ofMinutes(2)).until(() -> {
             put(volume, "g", content(1), call);
-            long written = appliedIndex(cluster, cluster.leader(group), group);
             // A member that has applied nothing since its start takes no snapshot when it stops.
-            await().atMost(Duration.ofSeconds(60))
-                    .until(() -> IntStream.range(0, 3).allMatch(each -> appliedIndex(cluster, each, group) >= written));
+            cluster.awaitApplied(group, 0, 1, 2);
             cluster.stop(node);
             long first = firstLogIndex(cluster.directory(node), group);
             cluster.start(node);
             return first > 0;
         });
-    }
-
-    private static long appliedIndex(InProcessCluster cluster, int node, GroupId group) {
-        return cluster.replica(node, group).map(ReplicaInfo::getAppliedIndex).orElse(-1L);
     }
 
     /** Segments are named log_FIRST-LAST and log_inprogress_FIRST. Returns 0 if the only one is being renamed. */

@@ -15,7 +15,6 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.rpc.ReadBudget;
-import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.DeleteVolume;
@@ -165,11 +164,7 @@ class VolumeStoreTest {
         try (EntryReader reader = volume.open("log", CallOptions.DEFAULT).orElseThrow()) {
             assertThat(reader.entry().getExtentsList()).anyMatch(Extent::getInline);
             volume.delete("log", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
-            GroupId home = volume.volume().group();
-            long deleted =
-                    cluster.replica(cluster.leader(home), home).orElseThrow().getAppliedIndex();
-            await().until(() -> IntStream.range(0, 3)
-                    .allMatch(node -> cluster.replica(node, home).orElseThrow().getAppliedIndex() >= deleted));
+            cluster.awaitApplied(volume.volume().group(), 0, 1, 2);
             ByteArrayOutputStream out = new ByteArrayOutputStream();
             reader.transferTo(0, data.length, out);
             assertThat(out.toByteArray()).isEqualTo(data);

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 
 /**
  * Storage nodes in this JVM, with real Ratis groups, files and ports. A test can stop and restart a node, change its
@@ -180,6 +181,17 @@ public final class InProcessCluster implements AutoCloseable {
                         .isPresent())
                 .findFirst()
                 .flatMap(view -> replicaOf(group, view));
+    }
+
+    /** Waits until these nodes have applied all that the group's leader has applied by now. */
+    public void awaitApplied(GroupId group, int... nodes) {
+        Duration limit = Duration.ofMinutes(1);
+        long end = await().atMost(limit).until(() -> appliedIndex(leader(group), group), index -> index >= 0);
+        await().atMost(limit).until(() -> IntStream.of(nodes).allMatch(node -> appliedIndex(node, group) >= end));
+    }
+
+    private long appliedIndex(int node, GroupId group) {
+        return replica(node, group).map(ReplicaInfo::getAppliedIndex).orElse(-1L);
     }
 
     private static Optional<ReplicaInfo> replicaOf(GroupId group, NodeReport view) {
