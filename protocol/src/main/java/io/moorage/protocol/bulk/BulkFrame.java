@@ -94,6 +94,11 @@ record BulkFrame(BulkFrameType type, int call, ByteString fields, ByteBuf data) 
         return type == BULK_FRAME_TYPE_MESSAGE ? fields.size() + data.readableBytes() : 0;
     }
 
+    /** Returns the memory that the data takes in {@link BulkMessage#BUFFERS}, where even one byte takes a page. */
+    int memoryBytes() {
+        return data.isReadable() ? Math.max(data.readableBytes(), BulkMessage.PAGE_BYTES) : 0;
+    }
+
     /** Returns a frame with a reference and indexes of its own to the same data. */
     BulkFrame retained() {
         return data.isReadable() ? new BulkFrame(type, call, fields, data.retainedSlice()) : of(type, call, fields);

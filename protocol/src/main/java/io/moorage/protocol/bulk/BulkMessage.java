@@ -21,6 +21,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record BulkMessage<T extends Message>(T fields, ByteBuf data) {
+    static final int PAGE_BYTES = 4096;
 
     /**
      * The pool for the data of messages, and for the buffers of bulk connections. Netty frees a chunk of a pool as soon as it is empty, and
@@ -40,7 +41,7 @@ public record BulkMessage<T extends Message>(T fields, ByteBuf data) {
             PooledByteBufAllocator.defaultNormalCacheSize(),
             false,
             // Netty cannot align buffers without sun.misc.Unsafe.
-            PooledByteBufAllocator.isDirectMemoryCacheAlignmentSupported() ? 4096 : 0);
+            PooledByteBufAllocator.isDirectMemoryCacheAlignmentSupported() ? PAGE_BYTES : 0);
 
     /** Keeps the first chunk from becoming empty. */
     static final ByteBuf ANCHOR = BUFFERS.directBuffer(1);

@@ -188,6 +188,10 @@ final class BulkSender {
         private final Runnable onReady;
         private final boolean fieldsAreData;
         private long unsettled;
+
+        /** Memory that short data takes beyond its length. It gets no credit, and counts as backlog until the call is closed. */
+        private long padding;
+
         private int waitingFrames;
         private boolean hasEnded;
 
@@ -209,6 +213,9 @@ final class BulkSender {
                     return;
                 }
                 unsettled += frame.messageBytes();
+                if (limits.isSettledByCredit()) {
+                    padding += frame.memoryBytes() - frame.data().readableBytes();
+                }
                 Queued queued = new Queued(frame.retained(), this);
                 if (waitingFrames > 0 || queued.dataBytes() > 0) {
                     waitingFrames++;
@@ -249,6 +256,7 @@ final class BulkSender {
             if (!hasEnded) {
                 hasEnded = true;
                 lanes.remove(this);
+                unsettled += padding;
                 backlog += unsettled;
             }
         }

@@ -32,12 +32,16 @@ public final class BulkServer implements AutoCloseable {
 
     private static final Metadata.Key<String> OFFER = Metadata.Key.of("moorage-bulk", Metadata.ASCII_STRING_MARSHALLER);
 
+    /** A storage node has half as much direct memory as heap, so this is a third of its direct memory. */
+    private static final long MAX_RECEIVED_BYTES = Runtime.getRuntime().maxMemory() / 6;
+
     /** The servers that take calls of this process, by their addresses. */
     private static final Map<String, BulkServer> IN_PROCESS = new ConcurrentHashMap<>();
 
     private final Map<String, ServerMethodDefinition<?, ?>> methods = new ConcurrentHashMap<>();
     private final ServerCallExecutorSupplier executors;
     private final @Nullable SslContext tls;
+    private final ReceiveBudget budget;
     private final Duration heartbeatPeriod;
     private final Set<BulkServerConnection> connections = ConcurrentHashMap.newKeySet();
 
@@ -49,17 +53,19 @@ public final class BulkServer implements AutoCloseable {
      * @param tls for both protocols; null: plain text
      */
     public BulkServer(ServerServiceDefinition service, ServerCallExecutorSupplier executors, @Nullable SslContext tls) {
-        this(service, executors, tls, BulkConnection.HEARTBEAT_PERIOD);
+        this(service, executors, tls, new ReceiveBudget(MAX_RECEIVED_BYTES), BulkConnection.HEARTBEAT_PERIOD);
     }
 
     BulkServer(
             ServerServiceDefinition service,
             ServerCallExecutorSupplier executors,
             @Nullable SslContext tls,
+            ReceiveBudget budget,
             Duration heartbeatPeriod) {
         add(service);
         this.executors = executors;
         this.tls = tls;
+        this.budget = budget;
         this.heartbeatPeriod = heartbeatPeriod;
     }
 
@@ -114,7 +120,8 @@ public final class BulkServer implements AutoCloseable {
     }
 
     private void accept(Channel channel) {
-        BulkServerConnection connection = new BulkServerConnection(channel, methods, executors, heartbeatPeriod);
+        BulkServerConnection connection =
+                new BulkServerConnection(channel, methods, executors, budget, heartbeatPeriod);
         connections.add(connection);
         channel.closeFuture().addListener(closed -> connections.remove(connection));
         connection.start(tls == null ? null : tls.newHandler(BulkMessage.BUFFERS));

@@ -53,16 +53,19 @@ final class BulkServerConnection extends BulkConnection {
     private final AtomicInteger delayedCredit = new AtomicInteger();
     private final Map<String, ServerMethodDefinition<?, ?>> methods;
     private final ServerCallExecutorSupplier executors;
+    private final ReceiveBudget budget;
     private final Map<Integer, Call<?, ?>> calls = new ConcurrentHashMap<>();
 
     BulkServerConnection(
             Channel channel,
             Map<String, ServerMethodDefinition<?, ?>> methods,
             ServerCallExecutorSupplier executors,
+            ReceiveBudget budget,
             Duration heartbeatPeriod) {
         super(channel, LIMITS, heartbeatPeriod);
         this.methods = methods;
         this.executors = executors;
+        this.budget = budget;
     }
 
     /** Asks the client to start no more calls, and to close the connection after the running ones. */
@@ -164,6 +167,7 @@ final class BulkServerConnection extends BulkConnection {
                     if (uncredited.getAndAdd(frame.messageBytes()) >= REQUEST_WINDOW_BYTES) {
                         throw new ProtocolException("call " + id + " has sent more than its window");
                     }
+                    budget.take(channel, frame.memoryBytes());
                     inbox.add(frame.retained());
                     callBack(this::deliver);
                     if (hasEnded) {
@@ -191,7 +195,15 @@ final class BulkServerConnection extends BulkConnection {
         }
 
         private @Nullable BulkFrame takeDemanded() {
-            return demand.get() > 0 ? inbox.poll() : null;
+            return demand.get() > 0 ? takeNext() : null;
+        }
+
+        private @Nullable BulkFrame takeNext() {
+            BulkFrame frame = inbox.poll();
+            if (frame != null) {
+                budget.giveBack(frame.memoryBytes());
+            }
+            return frame;
         }
 
         private void deliver(BulkFrame frame) {
@@ -254,7 +266,7 @@ final class BulkServerConnection extends BulkConnection {
         }
 
         private void clearInbox() {
-            for (BulkFrame frame = inbox.poll(); frame != null; frame = inbox.poll()) {
+            for (BulkFrame frame = takeNext(); frame != null; frame = takeNext()) {
                 frame.release();
             }
         }

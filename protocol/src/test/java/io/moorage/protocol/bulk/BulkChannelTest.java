@@ -64,6 +64,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -93,6 +94,7 @@ class BulkChannelTest {
     /** The buffers that the tests have sent. They keep one reference to each. */
     private final List<ByteBuf> buffers = new CopyOnWriteArrayList<>();
 
+    private ReceiveBudget budget = new ReceiveBudget(64 << 20);
     private BulkServer bulk;
     private Server server;
     private BulkChannel channel;
@@ -104,6 +106,7 @@ class BulkChannelTest {
         bulk.close();
         server.shutdownNow();
         eventually(() -> buffers.stream().allMatch(buffer -> buffer.refCnt() == 1));
+        eventually(() -> budget.usedBytes() == 0);
         buffers.forEach(ByteBuf::release);
         handlers.shutdown();
         Future<?> unused = serverLoop.shutdownGracefully(100, 1000, TimeUnit.MILLISECONDS);
@@ -222,6 +225,62 @@ class BulkChannelTest {
         for (Upload upload : ended) {
             assertThat(upload.result()).isEqualTo(1);
         }
+    }
+
+    @Test
+    void shortMessagesCountWithTheMemoryThatTheyTake() throws Exception {
+        start(true, BulkConnection.HEARTBEAT_PERIOD);
+        disk = new CountDownLatch(1);
+        var oneByte = new BulkMessage<>(WriteExtentRequest.getDefaultInstance(), chunk().slice(0, 1));
+        for (int i = 0; i < 8; i++) {
+            Upload upload = new Upload();
+            assertThat(upload.call.isReady()).isTrue();
+            for (int message = 0; message < 1024; message++) {
+                upload.call.onNext(oneByte);
+            }
+            upload.call.onCompleted();
+        }
+        Upload next = new Upload();
+        assertThat(next.call.isReady()).isFalse();
+
+        disk.countDown();
+        next.send();
+        assertThat(next.finish()).isEqualTo(1);
+    }
+
+    @Test
+    void uploadsBeyondTheServersBudgetWaitAndArriveWhole() throws Exception {
+        List<Upload> uploads = exceedBudget(BulkConnection.HEARTBEAT_PERIOD);
+
+        disk.countDown();
+        for (Upload upload : uploads) {
+            upload.send();
+            assertThat(upload.finish()).isEqualTo(3);
+        }
+    }
+
+    @Test
+    void aServerWhoseDiskHangsStopsReadingAndThenReleasesTheData() throws Exception {
+        for (Upload upload : exceedBudget(HEARTBEAT)) {
+            assertThatThrownBy(upload::result).hasMessageContaining("UNAVAILABLE");
+        }
+        assertThat(arrivedChunks).hasValueLessThan(8);
+        eventually(() -> budget.usedBytes() == 0);
+        assertThat(download(1)).isEqualTo(CHUNK);
+    }
+
+    /** Of each upload, one chunk is with its handler, and one waits. */
+    private List<Upload> exceedBudget(Duration heartbeat) throws Exception {
+        budget = new ReceiveBudget(4 * CHUNK_BYTES);
+        start(true, heartbeat);
+        disk = new CountDownLatch(1);
+        List<Upload> uploads = Stream.generate(Upload::new).limit(20).toList();
+        for (Upload upload : uploads) {
+            upload.sendAtOnce();
+            upload.sendAtOnce();
+        }
+        eventually(() -> arrivedChunks.get() >= 4);
+        return uploads;
     }
 
     @Test
@@ -353,7 +412,7 @@ class BulkChannelTest {
                 return handlers;
             }
         };
-        bulk = new BulkServer(service, executors, null, heartbeat);
+        bulk = new BulkServer(service, executors, null, budget, heartbeat);
         server = NettyServerBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), bulk.credentials())
                 .channelType(NioServerSocketChannel.class)
