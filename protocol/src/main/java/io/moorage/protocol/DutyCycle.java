@@ -11,8 +11,8 @@ import org.jspecify.annotations.NullMarked;
 public final class DutyCycle {
     private static final int PAUSE_FACTOR = 3;
 
-    /** Shorter pauses are added up, because each one costs a wake-up. */
-    private static final long MIN_PAUSE_NANOS = 2_000_000;
+    /** The pauses for less work than this are added up, because each one costs a wake-up. */
+    private static final long MIN_WORK_NANOS = 1_000_000;
 
     private final long maxPauseNanos;
     private final LongSupplier nanoTime;
@@ -40,7 +40,7 @@ public final class DutyCycle {
     /** As {@link #endStep()}, with a pause of so many times the length of the step. */
     public void endStep(int pauseFactor) {
         owedNanos += Math.min(maxPauseNanos, pauseFactor * (nanoTime.getAsLong() - stepBeganNanos));
-        if (owedNanos >= MIN_PAUSE_NANOS) {
+        if (owedNanos >= pauseFactor * MIN_WORK_NANOS) {
             sleep.accept(owedNanos);
             owedNanos = 0;
         }

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class DutyCycleTest {
     @ParameterizedTest
-    @CsvSource({"1000, 20, 4000", "70, 20, 280", "100000, 20, 120000", "1000, 0, 1000"})
+    @CsvSource({"1000, 20, 4000", "50, 20, 200", "100000, 20, 120000", "1000, 0, 1000"})
     void workTakesAQuarterOfTheTimeUnlessPausesAreLimited(long stepMicros, long maxPauseMs, long expectedMs) {
         AtomicLong nanos = new AtomicLong();
         DutyCycle cycle = new DutyCycle(Duration.ofMillis(maxPauseMs), nanos::get, nanos::addAndGet);

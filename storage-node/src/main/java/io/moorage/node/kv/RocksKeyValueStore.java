@@ -93,7 +93,11 @@ public final class RocksKeyValueStore implements KeyValueStore {
                         .setEnableBlobGarbageCollection(movesBlobs)
                         .setBlobCompressionType(CompressionType.LZ4_COMPRESSION);
             } else {
-                familyOptions.setMaxBytesForLevelBase(RocksResources.FIRST_LEVEL_BYTES);
+                // A compaction rewrites each table that it touches, so tables are small while their level is small.
+                familyOptions
+                        .setMaxBytesForLevelBase(RocksResources.FIRST_LEVEL_BYTES)
+                        .setTargetFileSizeBase(8L * MIB)
+                        .setTargetFileSizeMultiplier(3);
             }
             descriptors.add(new ColumnFamilyDescriptor(family.name().getBytes(StandardCharsets.UTF_8), familyOptions));
         }

@@ -2,6 +2,7 @@ package io.moorage.node.replica;
 
 import com.google.common.math.LongMath;
 import com.google.common.primitives.Bytes;
+import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
@@ -62,6 +63,14 @@ final class ExtentReaper {
 
     /** The longest pause after an extent. A step that takes much longer has waited, and has left its time to requests already. */
     private static final Duration MAX_PAUSE = Duration.ofMillis(1);
+
+    /**
+     * The fewer extents are due, the longer are the pauses in relation to the work. So freeing follows a long deletion at an even pace:
+     * after a round that was too slow, more are due, and the next round is faster.
+     */
+    private static final int MAX_PAUSE_FACTOR = 9;
+
+    private static final int MIN_PAUSE_FACTOR = 3;
 
     /** @param bytes of a released extent; 0 for others */
     private record Mark(byte kind, long timeMs, long version, long bytes) {}
@@ -186,6 +195,7 @@ final class ExtentReaper {
         due.sort((a, b) -> Arrays.compareUnsigned(a, QUEUE_START_BYTES, a.length, b, QUEUE_START_BYTES, b.length));
         // With a backlog, pauses would keep the space for too long.
         boolean hasBacklog = due.size() == limit;
+        int pauseFactor = Ints.constrainToRange(limit / 2 / due.size(), MIN_PAUSE_FACTOR, MAX_PAUSE_FACTOR);
         DutyCycle cycle = new DutyCycle(MAX_PAUSE, nanoTime);
         for (byte[] queued : due) {
             ByteBuffer buffer = ByteBuffer.wrap(queued, 1, Long.BYTES + KEY_BYTES);
@@ -199,7 +209,7 @@ final class ExtentReaper {
                 forget(key, mark);
             }
             if (!hasBacklog && mayPause.getAsBoolean()) {
-                cycle.endStep();
+                cycle.endStep(pauseFactor);
             }
         }
         synchronized (this) {
