@@ -183,11 +183,11 @@ final class ExtentReconciler {
         }
     }
 
-    /** Records in the extent index which extents the replica lacks, or that this is unknown. */
-    void saveInventory() throws IOException {
+    /** Records in the extent index which extents the replica lacks. If they are unknown or more than the limit, it records nothing. */
+    void saveInventory(int limit) throws IOException {
         synchronized (following) {
             // In this order, because an audit gives up its claim before it forgets an overflow.
-            Optional<List<ExtentRef>> lacking = missing.all(Inventory.MAX_MISSING);
+            Optional<List<ExtentRef>> lacking = missing.all(limit);
             Inventory inventory = lacking.filter(all -> isAudited())
                     .map(all -> new Inventory(database, followed.index(), followed.hash(), share.slot(), all))
                     .orElse(null);
@@ -401,7 +401,7 @@ final class ExtentReconciler {
         boolean awaitsReplay = awaited != null && nanoTime.getAsLong() - openedNanos < REPLAY_PATIENCE_NANOS;
         audit.round(beginsAudit, auditRecords, awaitsReplay);
         // Before extents are freed that the state of the former inventory has.
-        saveInventory();
+        saveInventory(Inventory.MAX_MISSING);
         boolean isFreeingMore =
                 reaper.reap(spaceIsScarce, mayPause, this::version, MAX_FREED_AT_ONCE, this::freeIfUnreferenced);
         extents.reclaim(spaceIsScarce, isFreeingMore);

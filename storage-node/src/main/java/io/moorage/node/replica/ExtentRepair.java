@@ -4,6 +4,7 @@ import io.moorage.node.extent.ExtentException;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentReader;
+import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.protocol.GroupId;
@@ -119,6 +120,9 @@ final class ExtentRepair implements DownloadPool.Queue {
         return due.map(download -> () -> {
             try {
                 download(download);
+            } catch (CallException e) {
+                // The members are unknown until the group's log is open.
+                LOG.debug("group {}: a download will be repeated: {}", replica.group(), e.getMessage());
             } catch (IOException | RuntimeException e) {
                 if (replica.isWorking().getAsBoolean()) {
                     LOG.warn("group {}: a download failed and will be repeated: {}", replica.group(), e.toString());

@@ -23,7 +23,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record Inventory(long database, long index, long hash, int slot, List<ExtentRef> missing) {
+    /** A running replica writes its inventory every few seconds, so that has to be short. */
     static final int MAX_MISSING = 1000;
+
+    static final int MAX_MISSING_AT_STOP = 100_000;
 
     /** Entries without commands change the index, and not the state. */
     boolean isOf(long otherDatabase, long otherHash, int otherSlot) {

@@ -286,7 +286,7 @@ public final class Replica {
         extents.flush();
         store.flush();
         // The state may have advanced meanwhile, and no replay would repeat the releases that it has now made durable.
-        saveInventory();
+        saveInventory(Inventory.MAX_MISSING);
         extents.flush();
         stateDirectory.copyManifest();
     }
@@ -586,9 +586,9 @@ public final class Replica {
         return reconciler.repaired();
     }
 
-    private void saveInventory() {
+    private void saveInventory(int limit) {
         try {
-            reconciler.saveInventory();
+            reconciler.saveInventory(limit);
         } catch (IOException | RuntimeException e) {
             LOG.warn("group {}: the next start may have to audit all extents: {}", group, e.toString());
         }
@@ -606,7 +606,7 @@ public final class Replica {
         long stamp = lockState();
         try {
             if (extents != null) {
-                saveInventory();
+                saveInventory(Inventory.MAX_MISSING_AT_STOP);
                 extents.close();
             }
             if (store != null) {

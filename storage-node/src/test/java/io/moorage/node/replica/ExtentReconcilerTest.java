@@ -89,6 +89,16 @@ class ExtentReconcilerTest {
     }
 
     @Test
+    void aReplicaThatIsStoppedFarBehindNeedsNoAuditEither() throws IOException {
+        add(5 * Inventory.MAX_MISSING, false);
+        restart(log.size());
+
+        assertThat(reconciler.isAudited()).isTrue();
+        assertThat(reconciler.missing()).isEqualTo(5 * Inventory.MAX_MISSING);
+        assertThat(shares.lookUps).isEqualTo(FIRST_PAGE);
+    }
+
+    @Test
     void aKilledReplicaKnowsItAfterTheReplayOfItsLog() throws IOException {
         add(5000, true);
         int flushed = log.size();
@@ -112,7 +122,7 @@ class ExtentReconcilerTest {
         int lacking = cause.equals("many missing") ? Inventory.MAX_MISSING + 1 : 0;
         add(1, true);
         add(lacking, false);
-        reconciler.saveInventory();
+        reconciler.saveInventory(Inventory.MAX_MISSING);
         shares.stored.remove(key(4999));
         switch (cause) {
             case "older index" -> add(1, true);
@@ -198,7 +208,7 @@ class ExtentReconcilerTest {
     }
 
     private void restart(int appliedEntries) throws IOException {
-        reconciler.saveInventory();
+        reconciler.saveInventory(Inventory.MAX_MISSING_AT_STOP);
         reopen(appliedEntries);
     }
 
