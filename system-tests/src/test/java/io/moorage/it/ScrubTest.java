@@ -15,6 +15,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.VolumeStore.UnreadableEntries;
+import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;
@@ -85,6 +86,21 @@ class ScrubTest {
                 .untilAsserted(() -> assertThat(scrub().getBad())
                         .as("corrupt copies after the repair")
                         .isZero());
+    }
+
+    @Test
+    void aCheckAsksANodeThatHasReturnedWhileTheClientWasIdle() throws Exception {
+        GroupDirectory groups = cluster.client().directory();
+        cluster.stop(NODE);
+        await().atMost(LIMIT).until(() -> groups.recentSnapshot().answering().size() == 2);
+        cluster.start(NODE);
+        // A snapshot that is younger than 200 ms is not renewed.
+        await().pollDelay(Duration.ofMillis(200))
+                .atMost(LIMIT)
+                .until(() -> groups.presentSnapshot().answering().size() == 3);
+
+        ContentCheck first = ContentCheck.step(cluster.client(), volume.volume(), "");
+        assertThat(first.skipped()).noneMatch(reason -> reason.endsWith("does not answer"));
     }
 
     @Test

@@ -86,6 +86,10 @@ public record ContentCheck(
                     ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
                     "startAfter is not the `next` of an earlier answer; leave it out to begin");
         }
+        if (startAfter.isEmpty()) {
+            // The snapshot of an idle client may lack a node that has returned since. Later steps keep it recent.
+            client.directory().refresh();
+        }
         List<Source> sources = sources(client, ref);
         int index = Integer.parseInt(position.group(1));
         if (index >= sources.size()) {
