@@ -183,7 +183,7 @@ final class ExtentReconciler {
         }
     }
 
-    /** Records in the extent index which extents the replica lacks. If they are unknown or more than the limit, it records nothing. */
+    /** Records in the extent index which extents the replica lacks. If they are unknown or more than the limit, it deletes the record. */
     void saveInventory(int limit) throws IOException {
         synchronized (following) {
             // In this order, because an audit gives up its claim before it forgets an overflow.
