@@ -33,7 +33,7 @@ final class Workers implements AutoCloseable {
     private static final int LONG_BYTES = 256 << 10;
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
-    private static final int MIN_SHORT_THREADS = 4;
+    private static final int MIN_SHORT_THREADS = 2;
     private static final int SHORT_THREADS = 16;
     private static final int BATCH_THREADS = 3;
     private static final int MAX_BATCH_FILES = 250;
@@ -50,10 +50,10 @@ final class Workers implements AutoCloseable {
         shortCopies = Executors.newFixedThreadPool(shortThreads, DaemonThreads.named("backup-short"));
     }
 
-    /** Reads mostly need the CPU. More than two for each core are no faster, and delay the requests that the same machine serves. */
+    /** Reads mostly need the CPU. More than one for each core gain little, and delay the requests that the same machine serves. */
     static Workers forReading() {
-        return new Workers(Ints.constrainToRange(
-                2 * Runtime.getRuntime().availableProcessors(), MIN_SHORT_THREADS, SHORT_THREADS));
+        return new Workers(
+                Ints.constrainToRange(Runtime.getRuntime().availableProcessors(), MIN_SHORT_THREADS, SHORT_THREADS));
     }
 
     /** Writes mostly wait for their commits. */
