@@ -38,7 +38,7 @@ final class TreeDeletion {
     /** A group remembers a limited number of pages, so a request can be repeated for longer if they are large. */
     private static final int PAGE_OF_A_WHOLE = 1000;
 
-    private static final int BUSY_PAUSE_FACTOR = 3;
+    private static final int BUSY_PAUSE_FACTOR = 5;
     private static final Duration MAX_PAUSE = Duration.ofMillis(200);
 
     private TreeDeletion() {}
