@@ -192,6 +192,7 @@ final class Housekeeping implements AutoCloseable {
     }
 
     private void freeExtents() {
+        forEachReplica(replica -> replica.reclaimState(space.freeBytes()));
         boolean isAuditDue = System.nanoTime() - lastAuditNanos
                 > config.extents().auditInterval().toNanos();
         if (isAuditDue) {

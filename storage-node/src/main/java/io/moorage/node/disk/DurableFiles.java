@@ -76,4 +76,10 @@ public final class DurableFiles {
             }
         }
     }
+
+    /** Whether a file has further hard links, which keep its bytes when it is deleted. True if the file system cannot tell. */
+    public static boolean mayHaveOtherNames(Path file) throws IOException {
+        return !file.getFileSystem().supportedFileAttributeViews().contains("unix")
+                || (int) Files.getAttribute(file, "unix:nlink") > 1;
+    }
 }

@@ -1,5 +1,6 @@
 package io.moorage.node.extent;
 
+import io.moorage.node.disk.DurableFiles;
 import io.moorage.protocol.DutyCycle;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -23,9 +24,7 @@ final class GradualDeletion {
     /** Unlinks the file before it truncates it, so a crash leaves no shortened file. Open descriptors cannot read it afterwards. */
     static void delete(Path path) throws IOException {
         try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
-            boolean hasOtherNames =
-                    !path.getFileSystem().supportedFileAttributeViews().contains("unix")
-                            || (int) Files.getAttribute(path, "unix:nlink") > 1;
+            boolean hasOtherNames = DurableFiles.mayHaveOtherNames(path);
             Files.delete(path);
             DutyCycle cycle = new DutyCycle(MAX_PAUSE, System::nanoTime);
             for (long size = file.size() - STEP_BYTES; size > 0 && !hasOtherNames; size -= STEP_BYTES) {

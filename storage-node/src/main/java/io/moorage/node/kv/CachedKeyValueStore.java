@@ -88,6 +88,11 @@ public final class CachedKeyValueStore implements KeyValueStore {
     }
 
     @Override
+    public void reclaim(long freeBytes) throws IOException {
+        store.reclaim(freeBytes);
+    }
+
+    @Override
     public void flush() {
         store.flush();
     }

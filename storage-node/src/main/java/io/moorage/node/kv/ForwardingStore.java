@@ -54,6 +54,11 @@ public abstract class ForwardingStore implements KeyValueStore {
     }
 
     @Override
+    public void reclaim(long freeBytes) throws IOException {
+        below.reclaim(freeBytes);
+    }
+
+    @Override
     public void flush() {
         below.flush();
     }

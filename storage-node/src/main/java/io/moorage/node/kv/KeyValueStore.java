@@ -66,6 +66,12 @@ public interface KeyValueStore extends KeyValueReader, AutoCloseable {
     /** Makes everything written so far durable. */
     void flush();
 
+    /**
+     * Gives the space of deleted values back, if there are many and the disk has room for that work. Blocks meanwhile. Any thread may call
+     * it, also during and after {@link #close}.
+     */
+    void reclaim(long freeBytes) throws IOException;
+
     /** Flushes, then copies the store to a new directory by hard links. */
     void checkpoint(Path directory) throws IOException;
 

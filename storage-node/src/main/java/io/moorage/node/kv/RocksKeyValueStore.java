@@ -43,6 +43,8 @@ public final class RocksKeyValueStore implements KeyValueStore {
 
     private final RocksDB db;
     private final ColumnFamilyHandle mirror;
+    private final DeadBlobs deadBlobs;
+    private final boolean movesBlobs;
     private final RocksResources.WriteBatchPool batches;
     private final Map<Family, ColumnFamilyHandle> handles = new EnumMap<>(Family.class);
     /** Native objects to close with the database, in the order of their creation. */
@@ -52,6 +54,7 @@ public final class RocksKeyValueStore implements KeyValueStore {
     private final ReadOptions readOptions = own(new ReadOptions());
 
     private RocksKeyValueStore(Path directory, RocksResources resources, boolean movesBlobs) throws RocksDBException {
+        this.movesBlobs = movesBlobs;
         batches = resources.writeBatches();
         DBOptions options = own(new DBOptions()
                 .setCreateIfMissing(true)
@@ -107,6 +110,7 @@ public final class RocksKeyValueStore implements KeyValueStore {
         for (Family family : Family.values()) {
             handles.put(family, own(opened.get(family.ordinal() + 1)));
         }
+        deadBlobs = new DeadBlobs(db, handles.get(Family.DATA));
         try {
             Mirror.refresh(db, handles::get, writeOptions);
         } catch (RocksDBException e) {
@@ -197,6 +201,7 @@ public final class RocksKeyValueStore implements KeyValueStore {
                 }
             }
             db.write(writeOptions, batch);
+            deadBlobs.count(deletes, mutations);
         } catch (RocksDBException e) {
             throw new StoreIoException("cannot write to the store: " + e.getMessage(), e);
         } finally {
@@ -210,6 +215,14 @@ public final class RocksKeyValueStore implements KeyValueStore {
             batch.delete(family, key);
         } else {
             batch.put(family, key, value);
+        }
+    }
+
+    @Override
+    public void reclaim(long freeBytes) throws IOException {
+        // A store that moves no blobs is damaged, and a compaction that meets damage stops all writes.
+        if (movesBlobs) {
+            deadBlobs.reclaim(freeBytes);
         }
     }
 
@@ -244,6 +257,7 @@ public final class RocksKeyValueStore implements KeyValueStore {
         if (!db.isOwningHandle()) {
             return;
         }
+        deadBlobs.close();
         db.cancelAllBackgroundWork(true);
         for (int i = owned.size() - 1; i >= 0; i--) {
             if (owned.get(i) instanceof ColumnFamilyHandle handle) {

@@ -444,6 +444,13 @@ public final class Replica {
         }
     }
 
+    /** Gives the space of deleted small files back. For the maintenance thread. */
+    public void reclaimState(long freeBytes) throws IOException {
+        if (lifecycle.isWorking()) {
+            store.reclaim(freeBytes);
+        }
+    }
+
     /** Bytes of freed and released extents whose space becomes free when their grace has passed. */
     public long reclaimableBytes() {
         return reconciler.reclaimableBytes();

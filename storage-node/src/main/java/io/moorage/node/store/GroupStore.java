@@ -428,6 +428,11 @@ public final class GroupStore implements AutoCloseable {
         return new StoreView(store.view());
     }
 
+    /** See {@link KeyValueStore#reclaim}. */
+    public void reclaim(long freeBytes) throws IOException {
+        store.reclaim(freeBytes);
+    }
+
     /** Makes everything applied so far durable. */
     public void flush() {
         store.flush();

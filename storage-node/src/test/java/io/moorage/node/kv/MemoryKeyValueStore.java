@@ -71,6 +71,9 @@ public final class MemoryKeyValueStore implements KeyValueStore {
     }
 
     @Override
+    public void reclaim(long freeBytes) {}
+
+    @Override
     public synchronized void flush() {
         flushed = copy(live);
     }
