@@ -24,6 +24,8 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Frees the deleted values in the blob files of {@link Family#DATA}. RocksDB learns of them only in a compaction, and deletions are too
@@ -31,10 +33,15 @@ import org.rocksdb.Slice;
  * the files that have no live value.
  *
  * <p>If much garbage remains, a <i>pass</i> moves the live values out of the other files, the oldest first. Each call makes one step of it
- * that fits on the disk. Overwrites begin no pass, because they cause RocksDB's own compactions. Thread-safe.
+ * that fits on the disk. Overwrites cause RocksDB's own compactions, so their garbage begins a pass only at a start. Thread-safe.
  */
 @NullMarked
 final class DeadBlobs implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(DeadBlobs.class);
+
+    /** So many calls do nothing after a failure, which makes about ten minutes. */
+    private static final int CALLS_AFTER_FAILURE = 120;
+
     /** Fewer bytes in blob files are not worth a compaction. */
     private static final long MIN_BLOB_BYTES = 64L << 20;
 
@@ -49,6 +56,9 @@ final class DeadBlobs implements AutoCloseable {
 
     /** RocksDB's default, for its own compactions. */
     private static final double USUAL_MOVED_SHARE = 0.25;
+
+    private static final String NO_ROOM =
+            "the disk has too little room to move the others; delete large files, or add space";
 
     private static final String BLOB_BYTES = "rocksdb.live-blob-file-size";
     private static final String GARBAGE_BYTES = "rocksdb.live-blob-file-garbage-size";
@@ -68,6 +78,13 @@ final class DeadBlobs implements AutoCloseable {
     /** The bytes of the files that the present pass has yet to empty. */
     @GuardedBy("this")
     private long passBytes;
+
+    @GuardedBy("this")
+    private int callsToSkip;
+
+    /** The reason for waiting that was logged since the last compaction, or nothing. */
+    @GuardedBy("this")
+    private String loggedWait = "";
 
     DeadBlobs(RocksDB db, ColumnFamilyHandle family) {
         this.db = db;
@@ -103,11 +120,13 @@ final class DeadBlobs implements AutoCloseable {
     /** See {@link KeyValueStore#reclaim}. */
     synchronized void reclaim(long freeBytes) throws IOException {
         try {
-            if (options.isOwningHandle()) {
+            if (callsToSkip > 0) {
+                callsToSkip--;
+            } else if (options.isOwningHandle()) {
                 step(freeBytes);
             }
         } catch (RocksDBException e) {
-            passBytes = 0;
+            callsToSkip = CALLS_AFTER_FAILURE;
             if (!options.canceled()) {
                 throw new IOException("cannot free the space of deleted small files: " + e.getMessage(), e);
             }
@@ -127,11 +146,15 @@ final class DeadBlobs implements AutoCloseable {
             beginPassIfWorthwhile();
         }
         long roomBytes = freeBytes / 2 - tableBytes - db.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables");
-        if (roomBytes > 0 && lostKeys.get() > keys() / KEYS_PER_DELETION) {
-            lostKeys.set(0);
+        long lost = lostKeys.get();
+        boolean hasLostMany = lost > keys() / KEYS_PER_DELETION;
+        if (roomBytes <= 0 && (hasLostMany || passBytes > 0)) {
+            logWait(NO_ROOM);
+        } else if (hasLostMany) {
             compact(0);
+            lostKeys.updateAndGet(present -> Math.max(0, present - lost));
             beginPassIfWorthwhile();
-        } else if (roomBytes > 0 && passBytes > 0) {
+        } else if (passBytes > 0) {
             moveOldest(Math.min(roomBytes, Math.max(STEP_BYTES, tableBytes)));
         }
     }
@@ -150,6 +173,8 @@ final class DeadBlobs implements AutoCloseable {
         if (!oldestFirst.isEmpty()
                 && DurableFiles.mayHaveOtherNames(oldestFirst.get(0).toPath())) {
             // A checkpoint would keep the emptied files, so each step would only take space.
+            logWait(
+                    "a checkpoint or another hard link keeps their oldest file; remove any copy that was made with hard links");
             return;
         }
         long[] lengths = oldestFirst.stream().mapToLong(File::length).toArray();
@@ -167,8 +192,18 @@ final class DeadBlobs implements AutoCloseable {
         if (files > 0) {
             // RocksDB rounds the number of files down.
             compact(Math.min(1, (files + 0.5) / lengths.length));
+        } else if (lengths.length > 0) {
+            logWait(NO_ROOM);
         }
         passBytes = property(GARBAGE_BYTES) == 0 ? 0 : passBytes - bytes;
+    }
+
+    @GuardedBy("this")
+    private void logWait(String reason) {
+        if (!reason.equals(loggedWait)) {
+            LOG.info("deleted small files in {} keep their space, because {}", db.getName(), reason);
+            loggedWait = reason;
+        }
     }
 
     /** Returns the oldest first. The Java API does not list blob files. */
@@ -198,7 +233,9 @@ final class DeadBlobs implements AutoCloseable {
     }
 
     /** Rewrites all tables, and moves the values out of the given share of the blob files. */
+    @GuardedBy("this")
     private void compact(double movedShare) throws RocksDBException {
+        loggedWait = "";
         try {
             // The Java API cannot set this for one compaction alone.
             setMovedShare(movedShare);
