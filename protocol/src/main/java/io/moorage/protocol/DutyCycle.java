@@ -18,6 +18,7 @@ public final class DutyCycle {
     private final LongSupplier nanoTime;
     private final LongConsumer sleep;
     private long stepBeganNanos;
+    private long workedNanos;
     private long owedNanos;
 
     /** Begins the first step. No step causes a longer pause than {@code maxPause}. */
@@ -25,7 +26,8 @@ public final class DutyCycle {
         this(maxPause, nanoTime, LockSupport::parkNanos);
     }
 
-    DutyCycle(Duration maxPause, LongSupplier nanoTime, LongConsumer sleep) {
+    /** As the other constructor, with a function that sleeps for so many nanoseconds. */
+    public DutyCycle(Duration maxPause, LongSupplier nanoTime, LongConsumer sleep) {
         this.maxPauseNanos = maxPause.toNanos();
         this.nanoTime = nanoTime;
         this.sleep = sleep;
@@ -39,9 +41,12 @@ public final class DutyCycle {
 
     /** As {@link #endStep()}, with a pause of so many times the length of the step. */
     public void endStep(int pauseFactor) {
-        owedNanos += Math.min(maxPauseNanos, pauseFactor * (nanoTime.getAsLong() - stepBeganNanos));
-        if (owedNanos >= pauseFactor * MIN_WORK_NANOS) {
+        long stepNanos = nanoTime.getAsLong() - stepBeganNanos;
+        workedNanos += stepNanos;
+        owedNanos += Math.min(maxPauseNanos, pauseFactor * stepNanos);
+        if (workedNanos >= MIN_WORK_NANOS) {
             sleep.accept(owedNanos);
+            workedNanos = 0;
             owedNanos = 0;
         }
         stepBeganNanos = nanoTime.getAsLong();

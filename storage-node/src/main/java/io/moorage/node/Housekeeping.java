@@ -6,6 +6,7 @@ import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.raft.group.LeaderWatch;
 import io.moorage.node.replica.Checkpoints;
+import io.moorage.node.replica.FreeingPace;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.replica.StateDamage;
 import io.moorage.node.rpc.CallException;
@@ -25,7 +26,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,9 +46,6 @@ final class Housekeeping implements AutoCloseable {
     private static final int AUDIT_RECORDS = 4000;
 
     private static final int MIN_AUDIT_RECORDS = 100;
-
-    /** After this long, a round frees its remaining extents without pauses, because the audits of all replicas wait for it. */
-    private static final long PACED_FREEING_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final long SLOW_ROUND_MS =
             TimeScale.pause(Duration.ofSeconds(5)).toMillis();
@@ -70,6 +68,7 @@ final class Housekeeping implements AutoCloseable {
     private final NodeConfig config;
     private final ScheduledExecutorService scheduler;
     private final PeriodicJobs jobs;
+    private final FreeingPace pace;
     private final PeerClient peers;
     private final DiskFaults faults;
 
@@ -97,6 +96,7 @@ final class Housekeeping implements AutoCloseable {
         this.jobs = new PeriodicJobs(
                 (task, delayMs) -> scheduler.schedule(task, delayMs, TimeUnit.MILLISECONDS),
                 () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+        this.pace = new FreeingPace(space::isScarce, jobs::isIdle, System::nanoTime, LockSupport::parkNanos);
     }
 
     void start() {
@@ -201,9 +201,14 @@ final class Housekeeping implements AutoCloseable {
         boolean isScarce = space.isScarce();
         int records = Math.max(
                 MIN_AUDIT_RECORDS, AUDIT_RECORDS / Math.max(1, raft.groups().size()));
-        long beganNanos = System.nanoTime();
-        BooleanSupplier mayPause = () -> !space.isScarce() && System.nanoTime() - beganNanos < PACED_FREEING_NANOS;
-        forEachReplica(replica -> replica.maintain(isAuditDue, records, isScarce, mayPause));
+        Map<Replica, Double> rates = new HashMap<>();
+        forEachReplica(replica -> rates.put(replica, replica.neededFreeingRate()));
+        try (FreeingPace.Round round = pace.begin(rates.values())) {
+            forEachReplica(replica -> {
+                int limit = round.limit(rates.getOrDefault(replica, 0.0));
+                replica.maintain(isAuditDue, records, isScarce, limit, round::endStep);
+            });
+        }
     }
 
     private void expireLeases(UUID group) {

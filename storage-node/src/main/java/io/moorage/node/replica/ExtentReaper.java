@@ -2,14 +2,12 @@ package io.moorage.node.replica;
 
 import com.google.common.math.LongMath;
 import com.google.common.primitives.Bytes;
-import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentStore;
 import io.moorage.node.extent.IndexNotes;
 import io.moorage.node.extent.IndexNotes.Note;
-import io.moorage.protocol.DutyCycle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -22,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,8 +38,8 @@ import org.slf4j.LoggerFactory;
  * a proposal: the caller checks the state before it frees an extent. Each mark has the version of the state that caused it, so a replay of
  * the log changes no later mark, and an older state frees nothing because of one.
  *
- * <p>The notes are: 'M', extent → kind, time, version, bytes; the queue of each kind, with kind, time, extent → nothing; and 'T' → released
- * bytes, time of the last change. Time begins at the wall clock, and then follows a monotonic clock. Thread-safe.
+ * <p>The notes are: 'M', extent → kind, time, version, bytes; the queue of each kind, with kind, time, extent → number of earlier releases;
+ * and 'T' → released bytes, time of the last change, number of releases. Time begins at the wall clock, and then follows a monotonic clock. Thread-safe.
  */
 final class ExtentReaper {
     private static final Logger LOG = LoggerFactory.getLogger(ExtentReaper.class);
@@ -61,16 +58,13 @@ final class ExtentReaper {
     /** Readers of large entries pin their version, so this only ends very slow readers of small ones. */
     private static final Duration SCARCE_GRACE = Duration.ofMinutes(1);
 
-    /** The longest pause after an extent. A step that takes much longer has waited, and has left its time to requests already. */
-    private static final Duration MAX_PAUSE = Duration.ofMillis(1);
+    /** A released extent should be freed so long after its grace. That leaves two of ten minutes for the last round and its holes. */
+    private static final Duration DEADLINE = Duration.ofMinutes(8);
 
-    /**
-     * The fewer extents are due, the longer are the pauses in relation to the work. So freeing follows a long deletion at an even pace:
-     * after a round that was too slow, more are due, and the next round is faster.
-     */
-    private static final int MAX_PAUSE_FACTOR = 9;
+    /** The needed rate is computed for deadlines that are so far apart, and up to {@link #FORESIGHT} away. */
+    private static final Duration FORESIGHT_STEP = Duration.ofSeconds(30);
 
-    private static final int MIN_PAUSE_FACTOR = 3;
+    private static final Duration FORESIGHT = Duration.ofMinutes(20);
 
     /** @param bytes of a released extent; 0 for others */
     private record Mark(byte kind, long timeMs, long version, long bytes) {}
@@ -97,6 +91,9 @@ final class ExtentReaper {
 
     private volatile long releasedBytes;
 
+    /** Numbers the releases, so that two look-ups tell how many lie between two times. */
+    private long releases;
+
     /** @param nanoTime a monotonic clock */
     ExtentReaper(IndexNotes notes, ExtentStore.Options options, InstantSource clock, LongSupplier nanoTime) {
         this.notes = notes;
@@ -108,6 +105,7 @@ final class ExtentReaper {
         this.startNanos = nanoTime.getAsLong();
         // A clock that was set back must not prolong the grace.
         this.startMs = Math.max(clock.millis(), totals.getLong());
+        this.releases = totals.hasRemaining() ? totals.getLong() : 0;
     }
 
     private static ByteBuffer readTotals(IndexNotes notes) {
@@ -140,6 +138,42 @@ final class ExtentReaper {
         return releasedBytes;
     }
 
+    /**
+     * Returns the lowest even rate, in extents a second, that frees each released extent by its deadline; 0 while none is due. Extents that
+     * have left the middle of the queue still count, which errs on the quick side.
+     */
+    double neededRate() throws IOException {
+        long dueMs = nowMs() - options.readerGrace().toMillis();
+        List<byte[]> oldest = firstDue(RELEASED, dueMs, 1);
+        if (oldest.isEmpty()) {
+            return 0;
+        }
+        long oldestMs = ByteBuffer.wrap(oldest.get(0)).getLong(1);
+        long gone = releasesBefore(oldestMs);
+        double rate = 0;
+        long stepMs = FORESIGHT_STEP.toMillis();
+        for (long aheadMs = stepMs; aheadMs <= FORESIGHT.toMillis(); aheadMs += stepMs) {
+            long untilMs = dueMs - DEADLINE.toMillis() + aheadMs;
+            if (untilMs > oldestMs) {
+                // What is late already gets the time of a round, so that the last extents cause no burst.
+                rate = Math.max(
+                        rate,
+                        1000.0 * (releasesBefore(untilMs) - gone) / Math.max(aheadMs, FreeingPace.ROUND.toMillis()));
+            }
+        }
+        return rate;
+    }
+
+    private synchronized long releasesBefore(long timeMs) throws IOException {
+        List<byte[]> next = notes.keys(queueStart(RELEASED, timeMs), queueStart(RELEASED, Long.MAX_VALUE), 1);
+        if (next.isEmpty()) {
+            return releases;
+        }
+        byte[] number = notes.get(next.get(0));
+        // An index from before the numbering has empty values.
+        return number == null || number.length == 0 ? 0 : Longs.fromByteArray(number);
+    }
+
     /** An audit found no reference in the state of this version. */
     synchronized void unreferenced(ExtentKey key, ExtentLocation location, long version) throws IOException {
         if (markOf(key) == null) {
@@ -161,12 +195,12 @@ final class ExtentReaper {
     /**
      * Offers the extents that are due, and forgets them. After a start, the state first gets a grace to catch up. For one thread at a time.
      *
-     * @param mayPause asked after each extent: whether there is time to leave the processor to requests
+     * @param endStep called after each extent; it may pause
      * @param version of the present state
      * @param limit most extents of each kind
      * @return whether it has met that limit
      */
-    boolean reap(boolean spaceIsScarce, BooleanSupplier mayPause, LongSupplier version, int limit, Freeing freeing)
+    boolean reap(boolean spaceIsScarce, Runnable endStep, LongSupplier version, int limit, Freeing freeing)
             throws IOException {
         long nowMs = nowMs();
         long graceMs = options.readerGrace().toMillis();
@@ -174,16 +208,15 @@ final class ExtentReaper {
         boolean hasMore = false;
         if (nowMs - startMs >= shortGraceMs) {
             hasMore =
-                    reap(RELEASED, nowMs - (spaceIsScarce ? shortGraceMs : graceMs), mayPause, version, limit, freeing);
+                    reap(RELEASED, nowMs - (spaceIsScarce ? shortGraceMs : graceMs), endStep, version, limit, freeing);
         }
         if (nowMs - startMs >= graceMs) {
-            hasMore |= reap(UNREFERENCED, nowMs, mayPause, version, limit, freeing);
+            hasMore |= reap(UNREFERENCED, nowMs, endStep, version, limit, freeing);
         }
         return hasMore;
     }
 
-    private boolean reap(
-            byte kind, long untilMs, BooleanSupplier mayPause, LongSupplier version, int limit, Freeing freeing)
+    private boolean reap(byte kind, long untilMs, Runnable endStep, LongSupplier version, int limit, Freeing freeing)
             throws IOException {
         List<byte[]> due = due(kind, untilMs, limit);
         if (due.isEmpty()) {
@@ -193,10 +226,6 @@ final class ExtentReaper {
         // In a large index, look-ups in the order of the extents share its blocks. In that of their times, each reads
         // its own.
         due.sort((a, b) -> Arrays.compareUnsigned(a, QUEUE_START_BYTES, a.length, b, QUEUE_START_BYTES, b.length));
-        // With a backlog, pauses would keep the space for too long.
-        boolean hasBacklog = due.size() == limit;
-        int pauseFactor = Ints.constrainToRange(limit / 2 / due.size(), MIN_PAUSE_FACTOR, MAX_PAUSE_FACTOR);
-        DutyCycle cycle = new DutyCycle(MAX_PAUSE, nanoTime);
         for (byte[] queued : due) {
             ByteBuffer buffer = ByteBuffer.wrap(queued, 1, Long.BYTES + KEY_BYTES);
             long timeMs = buffer.getLong();
@@ -208,15 +237,13 @@ final class ExtentReaper {
                 }
                 forget(key, mark);
             }
-            if (!hasBacklog && mayPause.getAsBoolean()) {
-                cycle.endStep(pauseFactor);
-            }
+            endStep.run();
         }
         synchronized (this) {
             // Marks that were made meanwhile have later times.
             earliestMs.put(kind, lastMs);
         }
-        return hasBacklog;
+        return due.size() == limit;
     }
 
     /** Lists only the first page under the lock, for which the apply thread would wait. */
@@ -267,7 +294,8 @@ final class ExtentReaper {
             bytes -= former.bytes();
         }
         if (next != null) {
-            changes.add(new Note(keyAfter(queueStart(next.kind(), next.timeMs()), key), new byte[0]));
+            changes.add(new Note(keyAfter(queueStart(next.kind(), next.timeMs()), key), Longs.toByteArray(releases)));
+            releases += next.kind() == RELEASED ? 1 : 0;
             bytes += next.bytes();
             earliestMs.merge(next.kind(), next.timeMs(), Math::min);
             value = Bytes.concat(
@@ -276,7 +304,9 @@ final class ExtentReaper {
                     Longs.toByteArray(next.bytes()));
         }
         changes.add(new Note(keyAfter(new byte[] {MARK}, key), value));
-        changes.add(new Note(TOTALS, Bytes.concat(Longs.toByteArray(bytes), Longs.toByteArray(nowMs()))));
+        changes.add(new Note(
+                TOTALS,
+                Bytes.concat(Longs.toByteArray(bytes), Longs.toByteArray(nowMs()), Longs.toByteArray(releases))));
         notes.write(changes);
         releasedBytes = bytes;
     }

@@ -50,9 +50,6 @@ final class ExtentReconciler {
     /** The mover gives up a move that makes no progress for so long. */
     private static final long MOVE_PATIENCE_MS = 60_000;
 
-    /** One round of maintenance frees at most so many extents, so that the other replicas of the node get their turn. */
-    private static final int MAX_FREED_AT_ONCE = 200_000;
-
     /** How long a restarted replica waits for its log to lead to the state of its inventory. */
     private static final long REPLAY_PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -395,16 +392,20 @@ final class ExtentReconciler {
         }
     }
 
+    double neededFreeingRate() throws IOException {
+        return reaper.neededRate();
+    }
+
     /** See {@link Replica#maintain}. */
-    void maintain(boolean beginsAudit, int auditRecords, boolean spaceIsScarce, BooleanSupplier mayPause)
+    void maintain(boolean beginsAudit, int auditRecords, boolean spaceIsScarce, int limit, Runnable endStep)
             throws IOException {
         boolean awaitsReplay = awaited != null && nanoTime.getAsLong() - openedNanos < REPLAY_PATIENCE_NANOS;
         audit.round(beginsAudit, auditRecords, awaitsReplay);
         // Before extents are freed that the state of the former inventory has.
         saveInventory(Inventory.MAX_MISSING);
-        boolean isFreeingMore =
-                reaper.reap(spaceIsScarce, mayPause, this::version, MAX_FREED_AT_ONCE, this::freeIfUnreferenced);
-        extents.reclaim(spaceIsScarce, isFreeingMore);
+        boolean hasMore = reaper.reap(spaceIsScarce, endStep, this::version, limit, this::freeIfUnreferenced);
+        // Holes wait only behind a backlog. At a slower pace they would pile up until the deadline.
+        extents.reclaim(spaceIsScarce, hasMore && limit == FreeingPace.MAX_LIMIT);
     }
 
     DownloadPool.Queue downloads() {

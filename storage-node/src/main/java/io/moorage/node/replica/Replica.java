@@ -35,7 +35,6 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.StampedLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -434,14 +433,20 @@ public final class Replica {
      * @param beginsAudit begin to compare all extents with the state, after the audit that is under way
      * @param auditRecords how far an audit advances in this call
      * @param spaceIsScarce free released extents after a shorter grace, and give back all of their space
-     * @param mayPause whether freeing still has the time to pause for requests
+     * @param limit how many released extents it may free, and how many others
+     * @param endStep called after each extent; it may pause
      */
-    public void maintain(boolean beginsAudit, int auditRecords, boolean spaceIsScarce, BooleanSupplier mayPause)
+    public void maintain(boolean beginsAudit, int auditRecords, boolean spaceIsScarce, int limit, Runnable endStep)
             throws IOException {
         if (lifecycle.isWorking()) {
             stateDirectory.copyManifest();
-            reconciler.maintain(beginsAudit, auditRecords, spaceIsScarce, mayPause);
+            reconciler.maintain(beginsAudit, auditRecords, spaceIsScarce, limit, endStep);
         }
+    }
+
+    /** Returns how many extents a second {@link #maintain} has to free, so that none stays ten minutes beyond its grace. */
+    public double neededFreeingRate() throws IOException {
+        return lifecycle.isWorking() ? reconciler.neededFreeingRate() : 0;
     }
 
     /** Gives the space of deleted small files back. For the maintenance thread. */

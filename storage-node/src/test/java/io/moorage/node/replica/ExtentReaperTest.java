@@ -14,7 +14,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,7 +40,7 @@ class ExtentReaperTest {
 
     private List<ExtentKey> takeDue(boolean spaceIsScarce) throws IOException {
         List<ExtentKey> due = new ArrayList<>();
-        reaper.reap(spaceIsScarce, () -> false, () -> 10, Integer.MAX_VALUE, due::add);
+        reaper.reap(spaceIsScarce, () -> {}, () -> 10, Integer.MAX_VALUE, due::add);
         return due;
     }
 
@@ -81,18 +80,18 @@ class ExtentReaperTest {
     }
 
     @Test
-    void onlyARoundWithoutABacklogPauses() throws IOException {
-        for (int i = 0; i < 15; i++) {
+    void theNeededRateTakesFewLookUpsAndCountsExtentsThatAreNotDueYet() throws IOException {
+        for (int i = 0; i < 30_000; i++) {
             reaper.released(new ExtentKey(1, 2, i), 100, 1);
+            pass(Duration.ofMillis(4));
         }
-        pass(Duration.ofHours(1));
-        AtomicLong pauses = new AtomicLong();
-        BooleanSupplier mayPause = () -> pauses.incrementAndGet() > 0;
-        assertThat(reaper.reap(false, mayPause, () -> 10, 10, key -> {})).isTrue();
-        assertThat(pauses).hasValue(0);
-        assertThat(reaper.reap(false, mayPause, () -> 10, 10, key -> {})).isFalse();
-        assertThat(pauses).hasValue(5);
-        assertThat(reaper.releasedBytes()).isZero();
+        assertThat(reaper.neededRate()).isZero();
+        pass(Duration.ofMinutes(8));
+        reaper = start();
+        notes.reads = 0;
+
+        assertThat(reaper.neededRate()).isEqualTo(30_000.0 / (120 + 480));
+        assertThat(notes.reads).isLessThan(100);
     }
 
     @Test
@@ -158,9 +157,9 @@ class ExtentReaperTest {
         pass(Duration.ofMinutes(10));
         List<ExtentKey> due = new ArrayList<>();
 
-        assertThat(reaper.reap(false, () -> false, () -> 10, 2500, due::add)).isTrue();
+        assertThat(reaper.reap(false, () -> {}, () -> 10, 2500, due::add)).isTrue();
         assertThat(due).hasSize(2500).isSorted().startsWith(new ExtentKey(1, 2, 501));
-        assertThat(reaper.reap(false, () -> false, () -> 10, 2500, due::add)).isFalse();
+        assertThat(reaper.reap(false, () -> {}, () -> 10, 2500, due::add)).isFalse();
         assertThat(due).hasSize(3000).doesNotHaveDuplicates();
     }
 

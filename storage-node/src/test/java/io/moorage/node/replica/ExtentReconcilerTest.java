@@ -226,7 +226,7 @@ class ExtentReconcilerTest {
     }
 
     private void maintain(boolean beginsAudit) throws IOException {
-        reconciler.maintain(beginsAudit, 100, false, () -> false);
+        reconciler.maintain(beginsAudit, 100, false, FreeingPace.MAX_LIMIT, () -> {});
         runTasks();
     }
 

@@ -125,7 +125,11 @@ final class ModelReplica {
 
     void maintain(boolean isAuditDue) {
         unchecked(() -> reconciler.maintain(
-                isAuditDue, AUDIT_RECORDS, node.disk.freeBytes() < 2 * ModelNode.RESERVE_BYTES, () -> false));
+                isAuditDue,
+                AUDIT_RECORDS,
+                node.disk.freeBytes() < 2 * ModelNode.RESERVE_BYTES,
+                FreeingPace.MAX_LIMIT,
+                () -> {}));
         reconciler.repair();
     }
 

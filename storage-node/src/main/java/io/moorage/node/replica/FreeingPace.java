@@ -1,0 +1,114 @@
+package io.moorage.node.replica;
+
+import io.moorage.protocol.DutyCycle;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Spreads a node's freeing of extents evenly over the time that it has, because a burst would delay requests. Freeing takes a small share
+ * of the time, and more only as far as the {@link Replica#neededFreeingRate rates that the replicas need} demand it.
+ *
+ * <p>In a round, each replica frees what it needs for about a minute. For one thread at a time.
+ */
+@NullMarked
+public final class FreeingPace {
+    /** The most extents that a replica frees in one round, so that the other replicas of the node get their turn. */
+    static final int MAX_LIMIT = 200_000;
+
+    /** The replicas that have work may free so many extents in a round together, however few they need. */
+    private static final int MIN_LIMIT = 20_000;
+
+    static final Duration ROUND = Duration.ofMinutes(1);
+
+    /** After this long, a round frees its remaining extents without pauses, because the audits of all replicas wait for it. */
+    private static final Duration MAX_PACED_ROUND = ROUND.multipliedBy(2);
+
+    /** The rest of the time passes between rounds. */
+    private static final double SHARE_OF_ROUNDS = 0.9;
+
+    private static final int BUSY_PAUSE_FACTOR = 19;
+
+    /** The longest pause after an extent. A step that takes much longer has waited, and has left its time to requests already. */
+    private static final Duration MAX_PAUSE = Duration.ofMillis(3);
+
+    /** A round with fewer extents says little about their cost. */
+    private static final int MIN_SAMPLE = 1000;
+
+    private final BooleanSupplier isScarce;
+    private final BooleanSupplier isIdle;
+    private final LongSupplier nanoTime;
+    private final LongConsumer sleep;
+
+    /** What an extent has lately cost, with its hole and without pauses. */
+    private long costNanos;
+
+    /**
+     * @param isScarce whether the node needs the space at once
+     * @param isIdle whether the node has no writes
+     * @param sleep takes nanoseconds
+     */
+    public FreeingPace(BooleanSupplier isScarce, BooleanSupplier isIdle, LongSupplier nanoTime, LongConsumer sleep) {
+        this.isScarce = isScarce;
+        this.isIdle = isIdle;
+        this.nanoTime = nanoTime;
+        this.sleep = sleep;
+    }
+
+    /** Begins a round for replicas that need to free so many extents a second. */
+    public Round begin(Collection<Double> neededRates) {
+        return new Round(neededRates);
+    }
+
+    /** One turn of each replica. Close it after the last one has punched its holes. */
+    public final class Round implements AutoCloseable {
+        private final long beganNanos = nanoTime.getAsLong();
+        private final long minLimit;
+        private final DutyCycle cycle;
+        private long sleptNanos;
+        private long extents;
+
+        private Round(Collection<Double> rates) {
+            minLimit = MIN_LIMIT
+                    / Math.max(1, rates.stream().filter(rate -> rate > 0).count());
+            double sum = rates.stream().mapToDouble(Double::doubleValue).sum();
+            double spareNanos = Math.max(0, SHARE_OF_ROUNDS * 1e9 / sum - costNanos);
+            Duration maxPause = Duration.ofNanos(Math.min(MAX_PAUSE.toNanos(), (long) spareNanos));
+            cycle = new DutyCycle(maxPause, nanoTime, this::pause);
+        }
+
+        /** Returns how many extents a replica may free. */
+        public int limit(double neededRate) {
+            long limit = Math.max(minLimit, (long) Math.ceil(neededRate * ROUND.toSeconds()));
+            return isScarce.getAsBoolean() ? MAX_LIMIT : (int) Math.min(MAX_LIMIT, limit);
+        }
+
+        /** Counts an extent as freed, and pauses if there is time. */
+        public void endStep() {
+            extents++;
+            if (isIdle.getAsBoolean()) {
+                cycle.endStep();
+            } else {
+                cycle.endStep(BUSY_PAUSE_FACTOR);
+            }
+        }
+
+        private void pause(long nanos) {
+            if (!isScarce.getAsBoolean() && nanoTime.getAsLong() - beganNanos < MAX_PACED_ROUND.toNanos()) {
+                sleep.accept(nanos);
+                // A late wake-up counts as a cost, so the next round makes up for it.
+                sleptNanos += nanos;
+            }
+        }
+
+        @Override
+        public void close() {
+            if (extents >= MIN_SAMPLE) {
+                costNanos = Math.max(0, nanoTime.getAsLong() - beganNanos - sleptNanos) / extents;
+            }
+        }
+    }
+}
