@@ -32,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the node's periodic jobs on six threads. {@link #start} lists them. A job that fails is logged and runs again at its next
+ * Runs the node's periodic jobs on seven threads. {@link #start} lists them. A job that fails is logged and runs again at its next
  * turn; it never overlaps with itself.
  */
 final class Housekeeping implements AutoCloseable {
@@ -92,7 +92,7 @@ final class Housekeeping implements AutoCloseable {
         this.checkpoints = checkpoints;
         this.config = config;
         this.scheduler = new ScheduledThreadPoolExecutor(
-                6, DaemonThreads.named("housekeeping"), new ThreadPoolExecutor.DiscardPolicy());
+                7, DaemonThreads.named("housekeeping"), new ThreadPoolExecutor.DiscardPolicy());
         this.jobs = new PeriodicJobs(
                 (task, delayMs) -> scheduler.schedule(task, delayMs, TimeUnit.MILLISECONDS),
                 () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
@@ -116,6 +116,10 @@ final class Housekeeping implements AutoCloseable {
         forPeers(500, "asking for the keys of locked replicas", raft.encrypted()::maintain);
         forPeers(1000, "downloading missing extents", () -> forEachReplica(Replica::repair));
         forPeers(SLOW_ROUND_MS, "freeing extents", this::freeExtents);
+        forPeers(
+                SLOW_ROUND_MS,
+                "freeing small files",
+                () -> forEachReplica(replica -> replica.reclaimState(space.freeBytes())));
         forPeers(2000, "rebuilding damaged states", () -> forEachReplica(faults::repairState));
         everyMillis(
                 TimeScale.pause(Duration.ofSeconds(15)).toMillis(),
@@ -192,7 +196,6 @@ final class Housekeeping implements AutoCloseable {
     }
 
     private void freeExtents() {
-        forEachReplica(replica -> replica.reclaimState(space.freeBytes()));
         boolean isAuditDue = System.nanoTime() - lastAuditNanos
                 > config.extents().auditInterval().toNanos();
         if (isAuditDue) {

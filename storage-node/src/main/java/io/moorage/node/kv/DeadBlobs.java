@@ -39,8 +39,8 @@ import org.slf4j.LoggerFactory;
 final class DeadBlobs implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(DeadBlobs.class);
 
-    /** So many calls do nothing after a failure, which makes about ten minutes. */
-    private static final int CALLS_AFTER_FAILURE = 120;
+    /** So many calls do nothing after a failure, which makes one or two minutes. */
+    private static final int CALLS_AFTER_FAILURE = 12;
 
     /** Fewer bytes in blob files are not worth a compaction. */
     private static final long MIN_BLOB_BYTES = 64L << 20;
@@ -173,8 +173,7 @@ final class DeadBlobs implements AutoCloseable {
         if (!oldestFirst.isEmpty()
                 && DurableFiles.mayHaveOtherNames(oldestFirst.get(0).toPath())) {
             // A checkpoint would keep the emptied files, so each step would only take space.
-            logWait(
-                    "a checkpoint or another hard link keeps their oldest file; remove any copy that was made with hard links");
+            logWait("their oldest file has a second hard link; that of a checkpoint of this node goes by itself");
             return;
         }
         long[] lengths = oldestFirst.stream().mapToLong(File::length).toArray();

@@ -66,6 +66,9 @@ final class ExtentReaper {
 
     private static final Duration FORESIGHT = Duration.ofMinutes(20);
 
+    /** The time for extents that are late by more than such a step, as after a restart. */
+    private static final Duration CATCHING_UP = Duration.ofSeconds(10);
+
     /** @param bytes of a released extent; 0 for others */
     private record Mark(byte kind, long timeMs, long version, long bytes) {}
 
@@ -152,13 +155,12 @@ final class ExtentReaper {
         long gone = releasesBefore(oldestMs);
         double rate = 0;
         long stepMs = FORESIGHT_STEP.toMillis();
-        for (long aheadMs = stepMs; aheadMs <= FORESIGHT.toMillis(); aheadMs += stepMs) {
+        for (long aheadMs = -stepMs; aheadMs <= FORESIGHT.toMillis(); aheadMs += stepMs) {
             long untilMs = dueMs - DEADLINE.toMillis() + aheadMs;
             if (untilMs > oldestMs) {
-                // What is late already gets the time of a round, so that the last extents cause no burst.
-                rate = Math.max(
-                        rate,
-                        1000.0 * (releasesBefore(untilMs) - gone) / Math.max(aheadMs, FreeingPace.ROUND.toMillis()));
+                // Extents near their deadline get the time of a round, so that the last ones cause no burst.
+                long timeMs = aheadMs < 0 ? CATCHING_UP.toMillis() : Math.max(aheadMs, FreeingPace.ROUND.toMillis());
+                rate = Math.max(rate, 1000.0 * (releasesBefore(untilMs) - gone) / timeMs);
             }
         }
         return rate;

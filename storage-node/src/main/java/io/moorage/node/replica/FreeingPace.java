@@ -22,6 +22,9 @@ public final class FreeingPace {
     /** The replicas that have work may free so many extents in a round together, however few they need. */
     private static final int MIN_LIMIT = 20_000;
 
+    /** Each replica may free so many extents more than it needs, because those of abandoned uploads have no deadline. */
+    private static final int MIN_EXTRA_LIMIT = 100;
+
     static final Duration ROUND = Duration.ofMinutes(1);
 
     /** After this long, a round frees its remaining extents without pauses, because the audits of all replicas wait for it. */
@@ -66,15 +69,15 @@ public final class FreeingPace {
     /** One turn of each replica. Close it after the last one has punched its holes. */
     public final class Round implements AutoCloseable {
         private final long beganNanos = nanoTime.getAsLong();
-        private final long minLimit;
+        private final long extraLimit;
         private final DutyCycle cycle;
         private long sleptNanos;
         private long extents;
 
         private Round(Collection<Double> rates) {
-            minLimit = MIN_LIMIT
-                    / Math.max(1, rates.stream().filter(rate -> rate > 0).count());
             double sum = rates.stream().mapToDouble(Double::doubleValue).sum();
+            long working = rates.stream().filter(rate -> rate > 0).count();
+            extraLimit = Math.max(MIN_EXTRA_LIMIT, (long) (MIN_LIMIT - sum * ROUND.toSeconds()) / Math.max(1, working));
             double spareNanos = Math.max(0, SHARE_OF_ROUNDS * 1e9 / sum - costNanos);
             Duration maxPause = Duration.ofNanos(Math.min(MAX_PAUSE.toNanos(), (long) spareNanos));
             cycle = new DutyCycle(maxPause, nanoTime, this::pause);
@@ -82,7 +85,7 @@ public final class FreeingPace {
 
         /** Returns how many extents a replica may free. */
         public int limit(double neededRate) {
-            long limit = Math.max(minLimit, (long) Math.ceil(neededRate * ROUND.toSeconds()));
+            long limit = extraLimit + (long) (neededRate * ROUND.toSeconds());
             return isScarce.getAsBoolean() ? MAX_LIMIT : (int) Math.min(MAX_LIMIT, limit);
         }
 
@@ -108,6 +111,9 @@ public final class FreeingPace {
         public void close() {
             if (extents >= MIN_SAMPLE) {
                 costNanos = Math.max(0, nanoTime.getAsLong() - beganNanos - sleptNanos) / extents;
+            } else if (extents == 0) {
+                // The next deletion may have quite other extents.
+                costNanos = 0;
             }
         }
     }

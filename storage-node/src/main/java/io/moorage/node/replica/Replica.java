@@ -449,7 +449,7 @@ public final class Replica {
         return lifecycle.isWorking() ? reconciler.neededFreeingRate() : 0;
     }
 
-    /** Gives the space of deleted small files back. For the maintenance thread. */
+    /** Gives the space of deleted small files back. */
     public void reclaimState(long freeBytes) throws IOException {
         if (lifecycle.isWorking()) {
             store.reclaim(freeBytes);

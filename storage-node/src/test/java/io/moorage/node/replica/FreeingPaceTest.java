@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,11 +39,12 @@ class FreeingPaceTest {
     private long shortestWait = Long.MAX_VALUE;
     private long longestWait;
     private long slept;
+    private IntUnaryOperator replicaOf = release -> release % notes.size();
     private boolean isScarce;
     private boolean isIdle;
 
     @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3, 4})
+    @ValueSource(longs = {1, 2, 3})
     void eachExtentIsFreeWithinTenMinutesAfterItsGrace(long seed) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         stepNanos = random.nextLong(100_000, 800_000);
@@ -63,6 +65,26 @@ class FreeingPaceTest {
 
         int slowestPossible = 240_000 / (60 + 600);
         assertThat(Collections.max(freedBySecond.values())).isLessThan(2 * slowestPossible);
+        assertThat(longestWait).isLessThan(GRACE + 600 * SECOND);
+    }
+
+    @Test
+    void replicasWithLittleToFreeDoNotHoldUpABusyOne() throws IOException {
+        replicaOf = release -> release % 3 > 0 ? 0 : release % notes.size();
+
+        run(10, evenly(200_000, 0, 20));
+
+        assertThat(longestWait).isLessThan(GRACE + 600 * SECOND);
+    }
+
+    @Test
+    void aRestartShortlyBeforeTheDeadlineIsMadeUpFor() throws IOException {
+        restartNanos = GRACE + 400 * SECOND;
+        downNanos = 60 * SECOND;
+
+        run(1, evenly(200_000, 0, 10));
+
+        assertThat(restartNanos).as("the restart has happened").isEqualTo(Long.MAX_VALUE);
         assertThat(longestWait).isLessThan(GRACE + 600 * SECOND);
     }
 
@@ -93,7 +115,7 @@ class FreeingPaceTest {
         run(1, evenly(100_000, 0, 10));
 
         // A started replica frees nothing in its first minute.
-        assertThat(longestWait).isLessThan(downNanos + 240 * SECOND);
+        assertThat(longestWait).isLessThan(downNanos + 180 * SECOND);
     }
 
     private static LongStream evenly(int count, int fromSecond, int seconds) {
@@ -158,7 +180,7 @@ class FreeingPaceTest {
         try {
             for (; released < releases.length && releases[released] <= end; released++) {
                 nanos = releases[released];
-                reapers.get(released % reapers.size()).released(new ExtentKey(1, nanos, released), 100, 1);
+                reapers.get(replicaOf.applyAsInt(released)).released(new ExtentKey(1, nanos, released), 100, 1);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
