@@ -13,7 +13,7 @@
     <test.slow>
       **/ClonesTest.java, **/EarlierStatesTest.java, **/ExtentStoreGrowthTest.java, **/GroupTimeTest.java,
       **/HealingSimulationTest.java, **/LargeRestoreTest.java, **/NameLeasesTest.java, **/ReplicaLifecycleTest.java,
-      **/ReplicaTest.java, **/StripedGroupTest.java, **/VolumeRulesTest.java
+      **/FreeingPaceTest.java, **/ReplicaTest.java, **/StripedGroupTest.java, **/VolumeRulesTest.java
     </test.slow>
   </properties>
 

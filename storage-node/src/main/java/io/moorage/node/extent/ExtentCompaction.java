@@ -58,8 +58,11 @@ final class ExtentCompaction {
     /** A file that takes new extents is sealed early, so that it can get holes, if more than 1/16 of it is garbage. */
     private static final int WORTHWHILE_PART = 16;
 
+    /** When space is scarce, even a short file is sealed for this part of a full one in garbage. Less would make too many files. */
+    private static final int SCARCE_PART = 256;
+
     /** Less garbage gets its holes after this long: deleted bytes, and the plain text of a volume that is encrypted now, must not stay. */
-    static final Duration MAX_GARBAGE_AGE = Duration.ofMinutes(10);
+    static final Duration MAX_GARBAGE_AGE = Duration.ofMinutes(9);
 
     /** Finding the extents of a file to rewrite takes a scan of its volume. A long one is followed by a pause of nine times its length. */
     private static final Duration LONG_SCAN = Duration.ofMillis(200);
@@ -93,6 +96,8 @@ final class ExtentCompaction {
                     && isWorthSealing(file, spaceIsScarce)
                     && (file.live() == 0
                             || hasOldGarbage(file)
+                            || (spaceIsScarce
+                                    && file.garbage() >= store.options().fileBytes() / SCARCE_PART)
                             || file.total() >= store.options().fileBytes() / 8)) {
                 store.seal(file.volume());
             }

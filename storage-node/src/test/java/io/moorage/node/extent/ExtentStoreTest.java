@@ -407,6 +407,20 @@ class ExtentStoreTest {
     }
 
     @Test
+    void aShortActiveFileGetsHolesWhenSpaceIsScarce() throws Exception {
+        int length = (int) (store.options().fileBytes() / 64);
+        ExtentKey kept = write(1, 1, data(length, 1), length);
+        store.free(write(1, 2, data(length, 2), length));
+        store.reclaim(/* spaceIsScarce= */ false, /* isFreeingMore= */ false);
+        assertThat(store.stats().garbageBytes()).isPositive();
+        await().untilAsserted(() -> {
+            store.reclaim(/* spaceIsScarce= */ true, /* isFreeingMore= */ false);
+            assertThat(store.stats().garbageBytes()).isZero();
+        });
+        assertThat(read(kept, 0, length)).isEqualTo(data(length, 1));
+    }
+
+    @Test
     void littleGarbageInTheActiveFileDoesNotStay() throws Exception {
         ExtentKey kept = write(1, 1, data(MIB / 2, 1), MIB / 2);
         store.free(write(1, 2, data(100, 2), 100));
