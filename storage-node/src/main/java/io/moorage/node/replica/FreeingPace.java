@@ -33,6 +33,9 @@ public final class FreeingPace {
     /** The rest of the time passes between rounds. */
     private static final double SHARE_OF_ROUNDS = 0.9;
 
+    /** Shorter pauses would make catching up a burst. */
+    private static final double PAUSE_SHARE_WHEN_BEHIND = 0.6;
+
     private static final int BUSY_PAUSE_FACTOR = 19;
 
     /** The longest pause after an extent. A step that takes much longer has waited, and has left its time to requests already. */
@@ -46,7 +49,7 @@ public final class FreeingPace {
     private final LongSupplier nanoTime;
     private final LongConsumer sleep;
 
-    /** What an extent has lately cost, with its hole and without pauses. */
+    /** What an extent has lately cost, with its hole and without pauses; 0 while that is unknown. */
     private long costNanos;
 
     /**
@@ -70,6 +73,7 @@ public final class FreeingPace {
     public final class Round implements AutoCloseable {
         private final long beganNanos = nanoTime.getAsLong();
         private final long extraLimit;
+        private final double nanosPerExtent;
         private final DutyCycle cycle;
         private long sleptNanos;
         private long extents;
@@ -78,7 +82,8 @@ public final class FreeingPace {
             double sum = rates.stream().mapToDouble(Double::doubleValue).sum();
             long working = rates.stream().filter(rate -> rate > 0).count();
             extraLimit = Math.max(MIN_EXTRA_LIMIT, (long) (MIN_LIMIT - sum * ROUND.toSeconds()) / Math.max(1, working));
-            double spareNanos = Math.max(0, SHARE_OF_ROUNDS * 1e9 / sum - costNanos);
+            nanosPerExtent = SHARE_OF_ROUNDS * 1e9 / sum;
+            double spareNanos = Math.max(0, nanosPerExtent - costNanos);
             Duration maxPause = Duration.ofNanos(Math.min(MAX_PAUSE.toNanos(), (long) spareNanos));
             cycle = new DutyCycle(maxPause, nanoTime, this::pause);
         }
@@ -99,8 +104,12 @@ public final class FreeingPace {
             }
         }
 
-        private void pause(long nanos) {
-            if (!isScarce.getAsBoolean() && nanoTime.getAsLong() - beganNanos < MAX_PACED_ROUND.toNanos()) {
+        private void pause(long plannedNanos) {
+            long elapsedNanos = nanoTime.getAsLong() - beganNanos;
+            if (!isScarce.getAsBoolean() && elapsedNanos < MAX_PACED_ROUND.toNanos()) {
+                // While the cost is unknown, the planned pauses alone use up the time of the round.
+                boolean isBehind = costNanos == 0 && elapsedNanos > extents * nanosPerExtent;
+                long nanos = isBehind ? (long) (PAUSE_SHARE_WHEN_BEHIND * plannedNanos) : plannedNanos;
                 sleep.accept(nanos);
                 // A late wake-up counts as a cost, so the next round makes up for it.
                 sleptNanos += nanos;

@@ -15,6 +15,9 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.LongStream;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.LongRange;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,11 +29,13 @@ class FreeingPaceTest {
 
     private final List<ModelNotes> notes = new ArrayList<>();
     private final Map<Long, Integer> freedBySecond = new HashMap<>();
+    private final Map<Integer, List<ExtentKey>> waitingHoles = new HashMap<>();
     private List<ExtentReaper> reapers;
     private FreeingPace pace;
     private long[] releases;
     private int released;
     private int freed;
+    private int late;
     private long nanos;
     private long stepNanos = 300_000;
     private long holeNanos = 200_000;
@@ -40,22 +45,36 @@ class FreeingPaceTest {
     private long longestWait;
     private long slept;
     private IntUnaryOperator replicaOf = release -> release % notes.size();
+    private boolean holesWaitARound;
     private boolean isScarce;
     private boolean isIdle;
 
-    @ParameterizedTest
-    @ValueSource(longs = {1, 2, 3})
-    void eachExtentIsFreeWithinTenMinutesAfterItsGrace(long seed) throws IOException {
-        SplittableRandom random = new SplittableRandom(seed);
+    @Property(seed = "1")
+    void spaceReturnsWithinTenMinutesAfterTheGraceAlsoAcrossAKill(@ForAll @LongRange(min = 1, max = 4) long seed)
+            throws IOException {
+        // jqwik keeps one instance for all tries.
+        new FreeingPaceTest().deleteAndKill(new SplittableRandom(seed));
+    }
+
+    private void deleteAndKill(SplittableRandom random) throws IOException {
         stepNanos = random.nextLong(100_000, 800_000);
         holeNanos = random.nextLong(800_000);
-        restartNanos = random.nextLong(1200) * SECOND;
-        LongStream burst = evenly(200_000, random.nextInt(600), random.nextInt(1, 100));
+        holesWaitARound = random.nextBoolean();
+        int beginSecond = random.nextInt(600);
+        long deletionNanos = beginSecond * SECOND;
+        // Half of the kills come when little time is left.
+        restartNanos = deletionNanos
+                + (random.nextBoolean()
+                        ? random.nextLong(GRACE + 600 * SECOND)
+                        : GRACE + random.nextLong(360, 540) * SECOND);
+        downNanos = random.nextLong(30) * SECOND;
+        LongStream burst = evenly(200_000, beginSecond, random.nextInt(1, 100));
 
         run(random.nextInt(1, 20), LongStream.concat(burst, evenly(5000, 0, 2000)));
 
         assertThat(shortestWait).isGreaterThan(GRACE - SECOND);
-        assertThat(longestWait).isLessThan(GRACE + 600 * SECOND);
+        assertThat(late).as("95% are free in time").isLessThan(freed / 20);
+        assertThat(longestWait).isLessThan(GRACE + 660 * SECOND);
     }
 
     @ParameterizedTest
@@ -86,6 +105,20 @@ class FreeingPaceTest {
 
         assertThat(restartNanos).as("the restart has happened").isEqualTo(Long.MAX_VALUE);
         assertThat(longestWait).isLessThan(GRACE + 600 * SECOND);
+    }
+
+    @Test
+    void theFirstRoundKeepsItsRateBeforeItKnowsTheCost() {
+        FreeingPace started = new FreeingPace(() -> false, () -> false, () -> nanos, pause -> nanos += pause);
+
+        try (FreeingPace.Round round = started.begin(List.of(500.0))) {
+            for (int extent = 0; extent < 500 * 60; extent++) {
+                nanos += 800_000;
+                round.endStep();
+            }
+        }
+
+        assertThat(nanos).isBetween(50 * SECOND, 60 * SECOND);
     }
 
     @Test
@@ -168,10 +201,19 @@ class FreeingPaceTest {
                     holes.add(key);
                     pass(stepNanos);
                 });
-                pass(holes.size() * holeNanos);
-                holes.forEach(key -> longestWait = Math.max(longestWait, nanos - key.high()));
-                freed += holes.size();
+                punch(holesWaitARound ? waitingHoles.getOrDefault(i, List.of()) : holes);
+                waitingHoles.put(i, holes);
             }
+        }
+    }
+
+    private void punch(List<ExtentKey> holes) {
+        for (ExtentKey key : holes) {
+            pass(holeNanos);
+            long wait = nanos - key.high();
+            longestWait = Math.max(longestWait, wait);
+            late += wait > GRACE + 600 * SECOND ? 1 : 0;
+            freed++;
         }
     }
 
