@@ -123,7 +123,8 @@ check_maven() {
   <build><plugins>$plugins</plugins></build>
 </project>
 POM
-  (cd "$checkout" && ./mvnw -q -f "$here/pom.xml" package)
+  # The arguments of a build that runs this check, such as one that skips compiling, are not meant for this project.
+  (cd "$checkout" && MAVEN_ARGS="" ./mvnw -q -f "$here/pom.xml" package)
   prints hello java -cp "$there/target/hello-1.jar" Hello
 }
 
