@@ -35,7 +35,6 @@ class FreeingPaceTest {
     private long[] releases;
     private int released;
     private int freed;
-    private int late;
     private long nanos;
     private long stepNanos = 300_000;
     private long holeNanos = 200_000;
@@ -73,8 +72,7 @@ class FreeingPaceTest {
         run(random.nextInt(1, 20), LongStream.concat(burst, evenly(5000, 0, 2000)));
 
         assertThat(shortestWait).isGreaterThan(GRACE - SECOND);
-        assertThat(late).as("95% are free in time").isLessThan(freed / 20);
-        assertThat(longestWait).isLessThan(GRACE + 660 * SECOND);
+        assertThat(longestWait).isLessThan(GRACE + 600 * SECOND);
     }
 
     @ParameterizedTest
@@ -210,9 +208,7 @@ class FreeingPaceTest {
     private void punch(List<ExtentKey> holes) {
         for (ExtentKey key : holes) {
             pass(holeNanos);
-            long wait = nanos - key.high();
-            longestWait = Math.max(longestWait, wait);
-            late += wait > GRACE + 600 * SECOND ? 1 : 0;
+            longestWait = Math.max(longestWait, nanos - key.high());
             freed++;
         }
     }
