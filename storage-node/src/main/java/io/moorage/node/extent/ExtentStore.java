@@ -365,7 +365,7 @@ public final class ExtentStore implements AutoCloseable {
      * Gives space of freed extents back to the file system. Also continues the recovery, and makes new seals durable. For one thread at a time.
      *
      * @param spaceIsScarce give back all of it, rather than leave some in the files that take new extents
-     * @param isFreeingMore lets holes wait for up to ten minutes. Their file may be empty by then, and is deleted much faster without them
+     * @param isFreeingMore lets holes wait for up to nine minutes. Their file may be empty by then, and is deleted much faster without them
      */
     public void reclaim(boolean spaceIsScarce, boolean isFreeingMore) throws IOException {
         try {
