@@ -1,6 +1,7 @@
 package io.moorage.client;
 
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.RefusalDetail;
 import java.time.Duration;
 
 /**
@@ -14,6 +15,7 @@ public class MoorageException extends RuntimeException {
     private final long currentVersion;
     private final boolean mayHaveTakenEffect;
     private final Duration retryAfter;
+    private RefusalDetail refusal = RefusalDetail.getDefaultInstance();
 
     public MoorageException(
             ErrorCode code,
@@ -37,6 +39,17 @@ public class MoorageException extends RuntimeException {
     /** A failure without effect that may pass: repeat the call after the given time. */
     public static MoorageException retryable(ErrorCode code, String message, Duration retryAfter) {
         return new MoorageException(code, message, 0, false, retryAfter, null);
+    }
+
+    /** Adds the reason of a group's refusal to a new exception, and returns that exception. */
+    public MoorageException because(RefusalDetail detail) {
+        refusal = detail;
+        return this;
+    }
+
+    /** Why a group refused the call. The reason is UNSPECIFIED if only the code is known. */
+    public RefusalDetail refusal() {
+        return refusal;
     }
 
     public ErrorCode code() {

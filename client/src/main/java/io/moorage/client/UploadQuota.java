@@ -2,13 +2,13 @@ package io.moorage.client;
 
 import io.moorage.client.rpc.StoreMessages;
 import io.moorage.protocol.ByteSize;
-import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.protocol.v1.VersionSelector;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
@@ -158,8 +158,8 @@ final class UploadQuota {
     }
 
     private boolean isSettledRefusal(MoorageException e) {
-        return e.code() == ErrorCode.ERROR_CODE_PRECONDITION_FAILED
-                && Reasons.of(e).contains(ABSENT)
+        return e.refusal().getReason() == RefusalReason.REFUSAL_REASON_KEY_ABSENT
+                && e.refusal().getArguments(0).contains(ABSENT)
                 && !key.contains(ABSENT);
     }
 

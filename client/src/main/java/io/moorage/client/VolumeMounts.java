@@ -40,6 +40,7 @@ import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.ReadCall;
 import io.moorage.protocol.v1.ReadTreeRequest;
 import io.moorage.protocol.v1.ReadTreeResponse;
+import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.StatRequest;
 import io.moorage.protocol.v1.StatResponse;
@@ -313,7 +314,7 @@ public final class VolumeMounts {
         if (failure.code() != ErrorCode.ERROR_CODE_CONFLICT && failure.code() != ErrorCode.ERROR_CODE_UPLOAD_EXPIRED) {
             return failure;
         }
-        if (Reasons.of(failure).contains(StoreLimits.AWAITS_COMPACTION)) {
+        if (failure.refusal().getReason() == RefusalReason.REFUSAL_REASON_AWAITS_COMPACTION) {
             Optional<FileCompaction.Plan> hopeless = writes.stream()
                     .filter(MountRequest::hasWrite)
                     .flatMap(call -> findNoRoom(call.getWrite()).stream())

@@ -98,8 +98,11 @@ public final class StoreFormat {
     /** Joining parts can reproduce a file of a backup in a mountable volume, as a put can. */
     public static final int REPRODUCING_COMPOSE = 17;
 
+    /** A refusal carries a reason and arguments. */
+    public static final int REASONS = 18;
+
     /** The newest format that this build supports. */
-    public static final int NEWEST = 17;
+    public static final int NEWEST = 18;
 
     private StoreFormat() {}
 }

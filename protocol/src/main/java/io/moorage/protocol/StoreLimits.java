@@ -42,9 +42,6 @@ public final class StoreLimits {
 
     public static final int MAX_EXTENTS = 65_536;
 
-    /** Ends the message of the CONFLICT for a write that would exceed {@link #MAX_EXTENTS}. Groups store it, and API servers look for it. */
-    public static final String AWAITS_COMPACTION = "try again when it has been compacted";
-
     /** Extents that one command adds to a data group, moves, or joins. */
     public static final int MAX_HELD_EXTENTS = 1000;
 

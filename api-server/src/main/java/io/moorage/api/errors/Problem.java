@@ -4,20 +4,27 @@ import io.javalin.http.Context;
 import io.moorage.client.BodyLengthException;
 import io.moorage.client.MoorageException;
 import io.moorage.client.kv.AnswerLostException;
-import io.moorage.protocol.BusyVolume;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.sdk.model.ProblemDocument;
 import io.moorage.sdk.model.Wire;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Locale;
+import java.util.Set;
 
 /** An error response of the JSON APIs: a problem document (RFC 9457). */
 public final class Problem extends HttpError {
     private static final long serialVersionUID = 1L;
 
     private static final String TYPE_BASE = "https://moorage.io/problems/";
+
+    /** The group remembers these temporary refusals, so a retry needs a new request number. */
+    private static final Set<RefusalReason> BUSY = Set.of(
+            RefusalReason.REFUSAL_REASON_VOLUME_RESTORING,
+            RefusalReason.REFUSAL_REASON_CLONE_COPYING,
+            RefusalReason.REFUSAL_REASON_CLONE_UNFINISHED);
 
     private final String code;
     private Long currentVersion;
@@ -67,8 +74,7 @@ public final class Problem extends HttpError {
         if (e.code() == ErrorCode.ERROR_CODE_COMPACTED && e.currentVersion() > 0) {
             problem.horizon = e.currentVersion();
         }
-        if (e.code() == ErrorCode.ERROR_CODE_UNAVAILABLE
-                && BusyVolume.namedIn(detail).isPresent()) {
+        if (BUSY.contains(e.refusal().getReason())) {
             problem.reason = ProblemDocument.VOLUME_BUSY;
         }
         if (e.mayHaveTakenEffect()) {

@@ -6,6 +6,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.GroupKeys;
 import io.moorage.protocol.CommandTraits;
+import io.moorage.protocol.FormerTexts;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AwaitRequest;
@@ -36,6 +37,7 @@ import io.moorage.protocol.v1.ReadLogRequest;
 import io.moorage.protocol.v1.ReadLogResponse;
 import io.moorage.protocol.v1.ReadTreeRequest;
 import io.moorage.protocol.v1.ReadTreeResponse;
+import io.moorage.protocol.v1.RefusalDetail;
 import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.StatRequest;
 import io.moorage.protocol.v1.StatResponse;
@@ -192,12 +194,14 @@ public final class GroupCalls implements AutoCloseable {
             // The group does not remember every refusal of a mount, so a delayed attempt may still succeed.
             boolean isUnknown = failure.getCode() == ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN
                     || command.hasMount() && request.isUncertain();
-            throw new MoorageException(
-                    failure.getCode(),
-                    StoreMessages.reword(failure.getMessage()),
-                    failure.getCurrentVersion(),
+            throw failure(
+                    ErrorDetail.newBuilder()
+                            .setCode(failure.getCode())
+                            .setMessage(failure.getMessage())
+                            .setRefusal(failure.getRefusal())
+                            .setHorizon(failure.getCurrentVersion())
+                            .build(),
                     isUnknown,
-                    Duration.ZERO,
                     null);
         }
         return result;
@@ -501,13 +505,19 @@ public final class GroupCalls implements AutoCloseable {
     }
 
     static MoorageException failure(ErrorDetail detail, boolean uncertain, Throwable cause) {
+        RefusalDetail refusal = refusalOf(detail);
         return new MoorageException(
-                detail.getCode(),
-                StoreMessages.reword(detail.getMessage()),
-                detail.getHorizon(),
-                uncertain,
-                Duration.ofMillis(detail.getRetryAfterMs()),
-                cause);
+                        detail.getCode(),
+                        StoreMessages.word(refusal, detail.getMessage()),
+                        detail.getHorizon(),
+                        uncertain,
+                        Duration.ofMillis(detail.getRetryAfterMs()),
+                        cause)
+                .because(refusal);
+    }
+
+    private static RefusalDetail refusalOf(ErrorDetail detail) {
+        return FormerTexts.complete(detail.getRefusal(), detail.getCode(), detail.getMessage());
     }
 
     private MoorageException unavailable(GroupId group, ErrorDetail last, boolean uncertain) {
@@ -522,12 +532,13 @@ public final class GroupCalls implements AutoCloseable {
                         .orElse(last == null ? "it has no leader that a majority follows" : last.getMessage())
                 + (nodes.isEmpty() ? "" : "; these nodes do not answer: " + nodes);
         return new MoorageException(
-                ErrorCode.ERROR_CODE_UNAVAILABLE,
-                "group " + group + " is not available: " + reason,
-                0,
-                uncertain,
-                Duration.ofSeconds(2),
-                null);
+                        ErrorCode.ERROR_CODE_UNAVAILABLE,
+                        "group " + group + " is not available: " + reason,
+                        0,
+                        uncertain,
+                        Duration.ofSeconds(2),
+                        null)
+                .because(last == null ? RefusalDetail.getDefaultInstance() : refusalOf(last));
     }
 
     @Override

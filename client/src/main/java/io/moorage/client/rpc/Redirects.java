@@ -77,7 +77,8 @@ public final class Redirects {
                 }
             } catch (MoorageException e) {
                 if (mayHaveTakenEffect && CallFailure.isTransient(e.code())) {
-                    throw new MoorageException(e.code(), e.getMessage(), 0, true, e.retryAfter(), e);
+                    throw new MoorageException(e.code(), e.getMessage(), 0, true, e.retryAfter(), e)
+                            .because(e.refusal());
                 }
                 throw e;
             }

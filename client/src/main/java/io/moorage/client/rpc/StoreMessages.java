@@ -1,78 +1,65 @@
 package io.moorage.client.rpc;
 
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.v1.RefusalDetail;
 import java.time.Instant;
-import java.util.List;
-import java.util.function.Function;
-import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Rewords refusals of a group's state machine for users: times as dates, sizes with units, advice that names the setting.
- *
- * <p>The storage nodes cannot word them differently. They keep each refusal for retries, so its text is part of the replicated state and
- * its hash, and replicas of different builds must write the same bytes. For the same reason the patterns here stay valid.
+ * Words the refusals of a group for users: times as dates, sizes with units, advice that names the setting. These words can change in any
+ * release, unlike those of the storage nodes, which are replicated state.
  */
 @NullMarked
 public final class StoreMessages {
-    /** @param end matches the end of a message, because keys that users choose come before it */
-    private record Rule(Pattern end, Function<MatchResult, String> replacement) {
-        Rule(String end, Function<MatchResult, String> replacement) {
-            this(Pattern.compile(end.replace("#", "(-?\\d{1,19})") + "\\z"), replacement);
-        }
+    private final RefusalDetail refusal;
+
+    private StoreMessages(RefusalDetail refusal) {
+        this.refusal = refusal;
     }
 
-    /** In the patterns, # stands for a number. */
-    private static final List<Rule> RULES = List.of(
-            new Rule(
-                    "retained until # ms since the epoch: wait, or bypass governance",
-                    found -> "retained until " + date(found, 1)
-                            + ": wait, or bypass governance with the S3 header x-amz-bypass-governance-retention"),
-            new Rule(
-                    "retained until # ms since the epoch(, [a-z ,]+)",
-                    found -> "retained until " + date(found, 1) + found.group(2)),
-            new Rule(
-                    "^retain_until_ms is #, which is not after the group's time #; give a time in the future",
-                    found -> "the retention would end at " + date(found, 1) + ", and it is " + date(found, 2)
-                            + " already; give a time in the future"),
-            new Rule(
-                    "^volume '([^']+)' holds # of at most # bytes; # more do not fit: delete something or raise quota.bytes",
-                    found -> "volume '" + found.group(1) + "' holds " + size(found, 2) + " of at most " + size(found, 3)
-                            + "; " + size(found, 4) + " more do not fit: " + quotaAdvice(found.group(1))),
-            new Rule(
-                    "^volume '([^']+)' holds (\\d+ of at most \\d+ entries[^:]*: delete something or raise quota.entries)",
-                    found -> found.group() + " (`moorage volume set " + found.group(1)
-                            + " --quota-entries N`; on Kubernetes, the `maxEntries` of the Volume)"),
-            new Rule(
-                    "would have # bytes in # extents; at most # bytes and # extents are allowed",
-                    found -> "would have " + size(found, 1) + " in " + found.group(2) + " extents; at most "
-                            + size(found, 3) + " and " + found.group(4)
-                            + " extents are allowed: use fewer or smaller parts"),
-            new Rule(
-                    "has # bytes in small pieces, as many appends leave them; at most # can be moved(: [a-z ]+)",
-                    found -> "has " + size(found, 1) + " in small pieces, as many appends leave them; at most "
-                            + size(found, 2) + " can be moved" + found.group(3)),
-            new Rule(
-                    "must be completed within #(: send it again, in smaller parts)",
-                    found -> "must be completed within " + found.group(1) + " minutes" + found.group(2)),
-            new Rule(
-                    "set spec.mountable of its Volume, or (run `moorage volume set \\S+ --mountable`)",
-                    found -> found.group(1) + "; on Kubernetes, set `mountable` in the Volume"),
-            new Rule("^the time to live of a lease is # ms; it must be # to #", found -> found.group() + " ms"));
+    /** @param sent the node's message, which is returned if this release has no better words for the reason */
+    static String word(RefusalDetail refusal, String sent) {
+        return new StoreMessages(refusal).wordOr(sent);
+    }
 
-    private StoreMessages() {}
-
-    /** Returns a message of a storage node as users should read it; most stay as they are. */
-    static String reword(String message) {
-        for (Rule rule : RULES) {
-            Matcher found = rule.end().matcher(message);
-            if (found.find()) {
-                return message.substring(0, found.start()) + rule.replacement().apply(found);
-            }
-        }
-        return message;
+    private String wordOr(String sent) {
+        return switch (refusal.getReason()) {
+            case REFUSAL_REASON_GOVERNANCE_RETENTION ->
+                retained() + ": wait, or bypass governance with the S3 header x-amz-bypass-governance-retention";
+            case REFUSAL_REASON_COMPLIANCE_RETENTION -> retained() + ", and nobody can change that";
+            case REFUSAL_REASON_WEAKER_RETENTION ->
+                retained() + ", which can be made later, and neither earlier nor of another mode";
+            case REFUSAL_REASON_VOLUME_RETAINED ->
+                "volume '" + text(0) + "' holds versions that are retained until " + date(1)
+                        + ", and nobody can change that";
+            case REFUSAL_REASON_PAST_RETENTION ->
+                "the retention would end at " + date(0) + ", and it is " + date(1)
+                        + " already; give a time in the future";
+            case REFUSAL_REASON_BYTE_QUOTA ->
+                "volume '" + text(0) + "' holds " + size(1) + " of at most " + size(2) + "; " + size(3)
+                        + " more do not fit: " + quotaAdvice(text(0));
+            case REFUSAL_REASON_FILE_QUOTA -> tooManyEntries("");
+            case REFUSAL_REASON_ENTRY_QUOTA -> tooManyEntries(alsoCounted("directories"));
+            case REFUSAL_REASON_ENTRY_QUOTA_WITH_UNNAMED ->
+                tooManyEntries(alsoCounted("open files without a name, directories"));
+            case REFUSAL_REASON_COMPOSED_TOO_LARGE ->
+                text(0) + " would have " + size(1) + " in " + text(2) + " extents; at most " + size(3) + " and "
+                        + text(4) + " extents are allowed: use fewer or smaller parts";
+            case REFUSAL_REASON_TOO_MUCH_INLINE ->
+                text(0) + " has " + size(1) + " in small pieces, as many appends leave them; at most " + size(2)
+                        + " can be moved: download the file and store it again";
+            case REFUSAL_REASON_UPLOAD_TOO_OLD ->
+                "the upload was opened " + text(0) + " minutes ago, and must be completed within " + text(1)
+                        + " minutes: send it again, in smaller parts";
+            case REFUSAL_REASON_NOT_MOUNTABLE ->
+                "volume '" + text(0) + "' is not mountable; run `moorage volume set " + text(0)
+                        + " --mountable`; on Kubernetes, set `mountable` in the Volume";
+            case REFUSAL_REASON_LEASE_TTL ->
+                "the time to live of a lease is " + text(0) + " ms; it must be " + text(1) + " to " + text(2) + " ms";
+            // This includes the reasons of a busy volume, which clients of earlier releases recognize by the node's
+            // words.
+            default -> sent;
+        };
     }
 
     /** Returns the remedy for a volume whose quota of bytes is used up. */
@@ -81,11 +68,29 @@ public final class StoreMessages {
                 + " --quota SIZE`; on Kubernetes, the `size` of the Volume)";
     }
 
-    private static String date(MatchResult found, int group) {
-        return Instant.ofEpochMilli(Long.parseLong(found.group(group))).toString();
+    private String retained() {
+        return "version " + text(0) + " of " + text(1) + " is retained until " + date(2);
     }
 
-    private static String size(MatchResult found, int group) {
-        return ByteSize.format(Long.parseLong(found.group(group)));
+    private String tooManyEntries(String remark) {
+        return "volume '" + text(0) + "' holds " + text(1) + " of at most " + text(2) + " entries" + remark
+                + ": delete something or raise quota.entries (`moorage volume set " + text(0)
+                + " --quota-entries N`; on Kubernetes, the `maxEntries` of the Volume)";
+    }
+
+    private String alsoCounted(String kinds) {
+        return ", and has no room for " + text(3) + " more; " + kinds + ", versions and delete markers count too";
+    }
+
+    private String text(int argument) {
+        return refusal.getArguments(argument);
+    }
+
+    private String date(int argument) {
+        return Instant.ofEpochMilli(Long.parseLong(text(argument))).toString();
+    }
+
+    private String size(int argument) {
+        return ByteSize.format(Long.parseLong(text(argument)));
     }
 }

@@ -43,6 +43,9 @@ final class CallErrors {
         }
         if (thrown instanceof Refusal refusal) {
             ErrorDetail.Builder detail = ErrorDetail.newBuilder();
+            if (refusal.failure().hasRefusal()) {
+                detail.setRefusal(refusal.failure().getRefusal());
+            }
             if (refusal.failure().hasAskGroupId()) {
                 detail.setAskGroupId(refusal.failure().getAskGroupId());
             }

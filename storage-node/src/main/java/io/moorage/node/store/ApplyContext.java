@@ -18,6 +18,7 @@ import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.FormPolicy;
+import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.protocol.v1.Result;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -361,10 +362,8 @@ final class ApplyContext {
     void checkUploadAge(long openedAtMs) {
         long age = timeMs - openedAtMs;
         if (age > StoreLimits.MAX_UPLOAD_TIME.toMillis()) {
-            throw Refusal.of(
-                    ErrorCode.ERROR_CODE_UPLOAD_EXPIRED,
-                    "the upload was opened " + age / 60_000 + " minutes ago, and must be completed within "
-                            + StoreLimits.MAX_UPLOAD_TIME.toMinutes() + ": send it again, in smaller parts");
+            throw Refusal.because(
+                    RefusalReason.REFUSAL_REASON_UPLOAD_TOO_OLD, age / 60_000, StoreLimits.MAX_UPLOAD_TIME.toMinutes());
         }
     }
 

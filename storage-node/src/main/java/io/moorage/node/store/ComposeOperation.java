@@ -13,6 +13,7 @@ import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Part;
+import io.moorage.protocol.v1.RefusalReason;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -135,11 +136,13 @@ final class ComposeOperation {
     private static void checkBounds(Compose compose, List<Entry> parts, long size) {
         long extents = parts.stream().mapToLong(Entry::getExtentsCount).sum();
         if (extents > StoreLimits.MAX_EXTENTS || size > StoreLimits.MAX_COMPOSED_BYTES) {
-            throw Refusal.of(
-                    ErrorCode.ERROR_CODE_TOO_LARGE,
-                    KeyRules.show(compose.getKey()) + " would have " + size + " bytes in " + extents
-                            + " extents; at most " + StoreLimits.MAX_COMPOSED_BYTES + " bytes and "
-                            + StoreLimits.MAX_EXTENTS + " extents are allowed");
+            throw Refusal.because(
+                    RefusalReason.REFUSAL_REASON_COMPOSED_TOO_LARGE,
+                    KeyRules.show(compose.getKey()),
+                    size,
+                    extents,
+                    StoreLimits.MAX_COMPOSED_BYTES,
+                    StoreLimits.MAX_EXTENTS);
         }
     }
 }

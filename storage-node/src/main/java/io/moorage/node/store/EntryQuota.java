@@ -9,6 +9,7 @@ import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.protocol.v1.VersioningState;
 import java.util.HashSet;
 import java.util.Set;
@@ -106,13 +107,14 @@ final class EntryQuota {
     void check() {
 
         if (!fits()) {
-            throw Refusal.of(
-                    ErrorCode.ERROR_CODE_QUOTA_EXCEEDED,
-                    "volume '" + volume.spec.getName() + "' holds " + held()
-                            + " of at most "
-                            + volume.spec.getQuotaEntries() + " entries, and has no room for " + more
-                            + " more; " + (unnamedFiles(context, volume) > 0 ? "open files without a name, " : "")
-                            + "directories, versions and delete markers count too: delete something or raise quota.entries");
+            throw Refusal.because(
+                    unnamedFiles(context, volume) > 0
+                            ? RefusalReason.REFUSAL_REASON_ENTRY_QUOTA_WITH_UNNAMED
+                            : RefusalReason.REFUSAL_REASON_ENTRY_QUOTA,
+                    volume.spec.getName(),
+                    held(),
+                    volume.spec.getQuotaEntries(),
+                    more);
         }
     }
 

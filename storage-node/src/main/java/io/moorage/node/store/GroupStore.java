@@ -481,7 +481,9 @@ public final class GroupStore implements AutoCloseable {
     }
 
     private static Result refused(ApplyContext context, long changesBefore, Refusal refusal) {
-        Failure failure = refusal.failure();
+        Failure failure = context.format() >= StoreFormat.REASONS
+                ? refusal.failure()
+                : refusal.failure().toBuilder().clearRefusal().build();
         Invariant.check(
                 context.transaction.changes() == changesBefore,
                 "a command was refused (%s) after it had changed something",

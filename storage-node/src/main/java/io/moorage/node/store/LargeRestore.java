@@ -1,13 +1,12 @@
 package io.moorage.node.store;
 
 import io.moorage.node.store.command.Refusal;
-import io.moorage.protocol.BusyVolume;
 import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ContinueRestore;
-import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.PinKind;
+import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.protocol.v1.ReleasePin;
 import io.moorage.protocol.v1.RestoreProgress;
 import io.moorage.protocol.v1.RestoreProgress.Phase;
@@ -252,6 +251,6 @@ final class LargeRestore {
     }
 
     static Refusal running(String volume) {
-        return Refusal.of(ErrorCode.ERROR_CODE_UNAVAILABLE, BusyVolume.RESTORING.message(volume));
+        return Refusal.because(RefusalReason.REFUSAL_REASON_VOLUME_RESTORING, volume);
     }
 }

@@ -22,6 +22,7 @@ import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.PosixFields;
+import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.protocol.v1.SessionState;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -88,9 +89,7 @@ final class MountedFiles {
     /** @throws Refusal INVALID_ARGUMENT if a volume is not mountable; SLOW_DOWN if it is not yet */
     static void checkMountable(VolumeSpec spec, boolean isReady) {
         if (!spec.getMountable()) {
-            throw Refusal.invalid("volume '" + spec.getName()
-                    + "' is not mountable; set spec.mountable of its Volume, or run `moorage volume set "
-                    + spec.getName() + " --mountable`");
+            throw Refusal.because(RefusalReason.REFUSAL_REASON_NOT_MOUNTABLE, spec.getName());
         }
         if (!isReady) {
             throw Refusal.of(

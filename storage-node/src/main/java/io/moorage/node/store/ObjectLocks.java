@@ -7,6 +7,7 @@ import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ObjectLock;
+import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.protocol.v1.Retention;
 import io.moorage.protocol.v1.RetentionMode;
 import io.moorage.protocol.v1.RetentionRule;
@@ -55,11 +56,13 @@ final class ObjectLocks {
         if (isRetained(lock, nowMs)) {
             boolean governance = lock.getMode() == RetentionMode.RETENTION_MODE_GOVERNANCE;
             if (!governance || !bypassGovernance) {
-                throw locked(
-                        key,
-                        entry,
-                        "is retained until " + lock.getRetainUntilMs() + " ms since the epoch"
-                                + (governance ? ": wait, or bypass governance" : ", and nobody can change that"));
+                throw Refusal.because(
+                        governance
+                                ? RefusalReason.REFUSAL_REASON_GOVERNANCE_RETENTION
+                                : RefusalReason.REFUSAL_REASON_COMPLIANCE_RETENTION,
+                        entry.getVersion(),
+                        KeyRules.show(key),
+                        lock.getRetainUntilMs());
             }
         }
     }
@@ -75,19 +78,18 @@ final class ObjectLocks {
         boolean weaker = next.getMode() != lock.getMode() || next.getRetainUntilMs() < lock.getRetainUntilMs();
         boolean bypassed = lock.getMode() == RetentionMode.RETENTION_MODE_GOVERNANCE && bypassGovernance;
         if (isRetained(lock, nowMs) && weaker && !bypassed) {
-            throw locked(
-                    key,
-                    entry,
-                    "is retained until " + lock.getRetainUntilMs()
-                            + " ms since the epoch, which can be made later, and neither earlier nor of another mode");
+            throw Refusal.because(
+                    RefusalReason.REFUSAL_REASON_WEAKER_RETENTION,
+                    entry.getVersion(),
+                    KeyRules.show(key),
+                    lock.getRetainUntilMs());
         }
     }
 
     /** @throws Refusal INVALID_ARGUMENT if the retention has already ended */
     static void checkFuture(RetentionMode mode, long retainUntilMs, long nowMs) {
         if (mode != RetentionMode.RETENTION_MODE_UNSPECIFIED && retainUntilMs <= nowMs) {
-            throw Refusal.invalid("retain_until_ms is " + retainUntilMs + ", which is not after the group's time "
-                    + nowMs + "; give a time in the future");
+            throw Refusal.because(RefusalReason.REFUSAL_REASON_PAST_RETENTION, retainUntilMs, nowMs);
         }
     }
 

@@ -6,6 +6,7 @@ import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Failure;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.v1.RefusalReason;
 
 /**
  * Evaluates the conditions of a write against the current entry while the write is applied, which makes them linearizable. HTTP's
@@ -24,7 +25,7 @@ final class Preconditions {
         }
         if (present == null) {
             if (condition.getMustExist() || condition.getVersionAnyOfCount() > 0) {
-                throw failed(key, null, "does not exist");
+                throw Refusal.because(RefusalReason.REFUSAL_REASON_KEY_ABSENT, KeyRules.show(key));
             }
         } else {
             if (condition.getMustNotExist()) {

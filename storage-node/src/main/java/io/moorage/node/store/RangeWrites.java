@@ -23,6 +23,7 @@ import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.MountCommand;
 import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.protocol.v1.WriteCall;
 import io.moorage.protocol.v1.WriteRange;
 import java.util.ArrayList;
@@ -409,10 +410,7 @@ final class RangeWrites {
                     arrangement.apply(content.hasStored() ? content.getStored().getExtentsList() : List.of(unstored));
             int count = ExtentLists.count(planned);
             if (count > StoreLimits.MAX_EXTENTS) {
-                throw Refusal.of(
-                        ErrorCode.ERROR_CODE_CONFLICT,
-                        "the file would have " + count + " extents, and at most " + StoreLimits.MAX_EXTENTS
-                                + " are allowed; " + StoreLimits.AWAITS_COMPACTION);
+                throw Refusal.because(RefusalReason.REFUSAL_REASON_AWAITS_COMPACTION, count, StoreLimits.MAX_EXTENTS);
             }
             return () -> content.hasStored() ? arrangement.apply(addUploaded()) : storeInline(planned);
         }

@@ -10,6 +10,7 @@ import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.MoveTree;
+import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.protocol.v1.TreeChange;
 import io.moorage.protocol.v1.VersioningState;
 import java.nio.ByteBuffer;
@@ -176,11 +177,11 @@ final class TreeMove {
                     + " would begin with the control character U+0001, and not be visible; rename it first");
         }
         if (item.inlineBytes() > MAX_ENTRY_INLINE_BYTES) {
-            throw Refusal.of(
-                    ErrorCode.ERROR_CODE_TOO_LARGE,
-                    KeyRules.show(Keys.text(item.key)) + " has " + item.inlineBytes()
-                            + " bytes in small pieces, as many appends leave them; at most " + MAX_ENTRY_INLINE_BYTES
-                            + " can be moved: download the file and store it again");
+            throw Refusal.because(
+                    RefusalReason.REFUSAL_REASON_TOO_MUCH_INLINE,
+                    KeyRules.show(Keys.text(item.key)),
+                    item.inlineBytes(),
+                    MAX_ENTRY_INLINE_BYTES);
         }
     }
 

@@ -8,7 +8,6 @@ import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.CloneProgress;
 import io.moorage.protocol.v1.Entry;
-import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.HistoryHorizon;
@@ -17,6 +16,7 @@ import io.moorage.protocol.v1.Migration;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.PinKind;
+import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.RestoreProgress;
 import io.moorage.protocol.v1.RetentionMode;
@@ -406,16 +406,12 @@ final class VolumeState {
     void checkQuota(long moreEntries, long moreBytes) {
         long held = logicalBytes + noncurrentBytes;
         if (moreBytes > 0 && spec.getQuotaBytes() > 0 && held + moreBytes > spec.getQuotaBytes()) {
-            throw Refusal.of(
-                    ErrorCode.ERROR_CODE_QUOTA_EXCEEDED,
-                    "volume '" + spec.getName() + "' holds " + held + " of at most " + spec.getQuotaBytes() + " bytes; "
-                            + moreBytes + " more do not fit: delete something or raise quota.bytes");
+            throw Refusal.because(
+                    RefusalReason.REFUSAL_REASON_BYTE_QUOTA, spec.getName(), held, spec.getQuotaBytes(), moreBytes);
         }
         if (moreEntries > 0 && spec.getQuotaEntries() > 0 && entries + moreEntries > spec.getQuotaEntries()) {
-            throw Refusal.of(
-                    ErrorCode.ERROR_CODE_QUOTA_EXCEEDED,
-                    "volume '" + spec.getName() + "' holds " + entries + " of at most " + spec.getQuotaEntries()
-                            + " entries: delete something or raise quota.entries");
+            throw Refusal.because(
+                    RefusalReason.REFUSAL_REASON_FILE_QUOTA, spec.getName(), entries, spec.getQuotaEntries());
         }
     }
 

@@ -8,7 +8,6 @@ import io.moorage.node.kv.Transaction;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
-import io.moorage.protocol.BusyVolume;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.CloneProgress;
@@ -17,6 +16,7 @@ import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Failure;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.Pin;
+import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
@@ -196,7 +196,7 @@ final class Volumes {
     }
 
     static Refusal stillCopying(String name) {
-        return Refusal.of(ErrorCode.ERROR_CODE_UNAVAILABLE, BusyVolume.COPYING_CLONE.message(name));
+        return Refusal.because(RefusalReason.REFUSAL_REASON_CLONE_COPYING, name);
     }
 
     /** Also returns an unfinished clone. @throws Refusal VOLUME_NOT_FOUND */
@@ -235,7 +235,7 @@ final class Volumes {
     }
 
     static Refusal unfinished(String name) {
-        return Refusal.of(ErrorCode.ERROR_CODE_UNAVAILABLE, BusyVolume.UNFINISHED_CLONE.message(name));
+        return Refusal.because(RefusalReason.REFUSAL_REASON_CLONE_UNFINISHED, name);
     }
 
     Iterable<VolumeState> all() {
@@ -455,14 +455,15 @@ final class Volumes {
     }
 
     private static void checkNotLocked(ApplyContext context, VolumeState volume) {
-        if (volume.legalHolds > 0 || volume.complianceUntilMs > context.timeMs) {
+        if (volume.legalHolds > 0) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_LOCKED,
-                    "volume '" + volume.spec.getName() + "' holds "
-                            + (volume.legalHolds > 0
-                                    ? volume.legalHolds + " versions under legal hold: end the holds first"
-                                    : "versions that are retained until " + volume.complianceUntilMs
-                                            + " ms since the epoch, and nobody can change that"));
+                    "volume '" + volume.spec.getName() + "' holds " + volume.legalHolds
+                            + " versions under legal hold: end the holds first");
+        }
+        if (volume.complianceUntilMs > context.timeMs) {
+            throw Refusal.because(
+                    RefusalReason.REFUSAL_REASON_VOLUME_RETAINED, volume.spec.getName(), volume.complianceUntilMs);
         }
     }
 }

@@ -62,7 +62,8 @@ class StoreFormatTest {
         "14, -2738479270229264077",
         "15, 2115132335496632359",
         "16, -7734514705786967851",
-        "17, 6434207184036095209"
+        "17, 6434207184036095209",
+        "18, 5306064047945428112"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -85,7 +86,8 @@ class StoreFormatTest {
         "14, 2591833201543641165",
         "15, 8443927143530348734",
         "16, 8443927143530348734",
-        "17, -2715835637339532611"
+        "17, -2715835637339532611",
+        "18, -2715835637339532611"
     })
     void mountableVolumesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 8; seed++) {
@@ -105,7 +107,8 @@ class StoreFormatTest {
         "14, 8508791535315236311",
         "15, -2795071555869681331",
         "16, -2795071555869681331",
-        "17, 105059022421640806"
+        "17, 105059022421640806",
+        "18, 5519570489968419620"
     })
     void volumesWithRulesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 20; seed++) {

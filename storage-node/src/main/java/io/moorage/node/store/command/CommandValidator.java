@@ -19,6 +19,7 @@ import io.moorage.protocol.v1.JoinExtents;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.PinKind;
+import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.protocol.v1.ReleaseExtents;
 import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.RestoreState;
@@ -421,8 +422,11 @@ public final class CommandValidator {
 
     static void checkLease(GrantLease grant) {
         if (grant.getTtlMs() < StoreLimits.MIN_LEASE_MS || grant.getTtlMs() > StoreLimits.MAX_LEASE_MS) {
-            throw Refusal.invalid("the time to live of a lease is " + grant.getTtlMs() + " ms; it must be "
-                    + StoreLimits.MIN_LEASE_MS + " to " + StoreLimits.MAX_LEASE_MS);
+            throw Refusal.because(
+                    RefusalReason.REFUSAL_REASON_LEASE_TTL,
+                    grant.getTtlMs(),
+                    StoreLimits.MIN_LEASE_MS,
+                    StoreLimits.MAX_LEASE_MS);
         }
     }
 
