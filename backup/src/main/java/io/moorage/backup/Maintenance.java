@@ -7,7 +7,6 @@ import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.SteppedWork;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.objectstore.RepositoryException;
-import io.moorage.objectstore.RetainedException;
 import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.time.Instant;
@@ -123,7 +122,7 @@ public final class Maintenance {
      *
      * @param refusal why the exclusive lock was not taken
      */
-    public SteppedWork dailyWithoutDeleting(RetainedException refusal, Instant previous, Instant now, int verifyDays) {
+    public SteppedWork dailyWithoutDeleting(IOException refusal, Instant previous, Instant now, int verifyDays) {
         DamageSearch search = new DamageSearch(repository, packs, name -> {});
         return SteppedWork.sequence(
                 () -> protectAndVerify(previous, now, verifyDays), () -> search.begin(repository.backups()), () -> {

@@ -60,6 +60,9 @@ public final class Moorage {
      */
     public static final String CARRIED_OVER_FROM = "moorage.io/carried-over-from";
 
+    /** Annotation of a StorageCluster: the code by which its owner confirms that no other copy of the cluster is in use. */
+    public static final String SOLE_OWNER_ANNOTATION = "moorage.io/sole-owner";
+
     /** Class path directory of the definitions, which are named {@code plural.moorage.io.yaml}. */
     public static final String DEFINITIONS = "/io/moorage/crds/";
 

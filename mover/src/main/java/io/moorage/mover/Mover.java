@@ -27,6 +27,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.Set;
@@ -57,13 +58,15 @@ public final class Mover implements AutoCloseable {
             ServerBuilder<?> builder,
             @Nullable TlsIdentity identity,
             @Nullable Supplier<ClusterKeys> keys,
+            @Nullable Path directory,
             boolean allowsDirectories,
             MeterRegistry registry,
             InstantSource clock)
             throws IOException {
         ByteBudget budget = new ByteBudget(System::nanoTime);
         runner = new JobRunner(budget, steps, System::nanoTime, clock, registry);
-        calls = new MoverCalls(identity, keys, new StoreLocations(allowsDirectories), runner, budget, registry, clock);
+        calls = new MoverCalls(
+                identity, keys, directory, new StoreLocations(allowsDirectories), runner, budget, registry, clock);
         server = builder.addService(calls)
                 .executor(callThreads)
                 .maxInboundMessageSize(MoverClient.MAX_MESSAGE_BYTES)
@@ -95,6 +98,19 @@ public final class Mover implements AutoCloseable {
             MeterRegistry registry,
             InstantSource clock)
             throws IOException {
+        return new Mover(listener(address, identity), identity, null, null, allowsDirectories, registry, clock);
+    }
+
+    /** Starts the mover of a local cluster, whose nodes have their data below a directory. */
+    public static Mover startLocal(
+            InetSocketAddress address, TlsIdentity identity, Path directory, MeterRegistry registry)
+            throws IOException {
+        return new Mover(
+                listener(address, identity), identity, null, directory, true, registry, InstantSource.system());
+    }
+
+    private static NettyServerBuilder listener(InetSocketAddress address, @Nullable TlsIdentity identity)
+            throws SSLException {
         Preconditions.checkArgument(
                 identity != null || address.getAddress().isLoopbackAddress(),
                 "a mover without a certificate may only listen on a loopback address, not on %s",
@@ -105,18 +121,19 @@ public final class Mover implements AutoCloseable {
         if (identity != null) {
             builder.sslContext(serverContext(identity)).intercept(new OperatorOnly());
         }
-        return new Mover(builder, identity, null, allowsDirectories, registry, clock);
+        return builder;
     }
 
     /** Starts a mover at {@link InProcess#MOVER}. Its repositories and cold stores may be directories of this machine. */
     public static Mover startInProcess(MeterRegistry registry) throws IOException {
-        return startInProcess(registry, null);
+        return startInProcess(registry, null, null);
     }
 
-    /** Like the other one, with the keys for SSE-S3 that the other parts of the process use; null: those that the operator sends. */
-    public static Mover startInProcess(MeterRegistry registry, @Nullable Supplier<ClusterKeys> keys)
-            throws IOException {
-        return new Mover(InProcess.server(InProcess.MOVER), null, keys, true, registry, InstantSource.system());
+    /** Like the other one, with the keys for SSE-S3 that the other parts of the process use; null: those that the operator sends. The node has its data below the directory. */
+    public static Mover startInProcess(
+            MeterRegistry registry, @Nullable Supplier<ClusterKeys> keys, @Nullable Path directory) throws IOException {
+        return new Mover(
+                InProcess.server(InProcess.MOVER), null, keys, directory, true, registry, InstantSource.system());
     }
 
     private static SslContext serverContext(TlsIdentity identity) throws SSLException {

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.assignment.StoreLocations;
@@ -28,6 +29,7 @@ import io.moorage.protocol.v1.ListJobsRequest;
 import io.moorage.protocol.v1.MoverAssignment;
 import io.moorage.protocol.v1.MoverServiceGrpc;
 import io.moorage.protocol.v1.Upkeep;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +52,7 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
 
     private final @Nullable TlsIdentity identity;
     private final @Nullable Supplier<ClusterKeys> keys;
+    private final @Nullable Path directory;
     private final StoreLocations stores;
     private final JobRunner runner;
     private final ByteBudget budget;
@@ -68,6 +71,7 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
     MoverCalls(
             @Nullable TlsIdentity identity,
             @Nullable Supplier<ClusterKeys> keys,
+            @Nullable Path directory,
             StoreLocations stores,
             JobRunner runner,
             ByteBudget budget,
@@ -75,6 +79,7 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
             InstantSource clock) {
         this.identity = identity;
         this.keys = keys;
+        this.directory = directory;
         this.stores = stores;
         this.runner = runner;
         this.budget = budget;
@@ -143,7 +148,16 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
                             new ExtentWork(cluster),
                             new MigrationWork(cluster),
                             present.cold,
-                            new LifecycleWork(cluster, registry))));
+                            new LifecycleWork(cluster, registry),
+                            // Records the residence before the first copy is made, and takes a confirmation.
+                            (view, found) -> {
+                                if (view.snapshot()
+                                        .systemGroup()
+                                        .flatMap(GroupSnapshot::leader)
+                                        .isPresent()) {
+                                    cluster.ownership().doubt();
+                                }
+                            })));
         } else if (!former.equals(cluster.freshUpkeep())) {
             runner.wake(SurveyJob.ID);
         }
@@ -160,6 +174,9 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
         AssignedCluster cluster = AssignedCluster.connect(List.copyOf(access.getNodesList()), forNodes, stores, clock);
         if (keys != null) {
             cluster.useKeys(keys);
+        }
+        if (directory != null) {
+            cluster.residesIn(directory);
         }
         return new Connection(forNodes, cluster, new WantedJobs(cluster, runner), new ColdWork(cluster, runner));
     }

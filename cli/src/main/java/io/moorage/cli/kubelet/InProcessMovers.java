@@ -54,6 +54,7 @@ final class InProcessMovers implements AutoCloseable {
 
     private final ControllerClient api;
     private final PodConfig config;
+    private final Path disks;
     private final SecretVolumes secrets;
     private final PodStatusWriter status;
     private final InstantSource clock = InstantSource.system();
@@ -61,7 +62,8 @@ final class InProcessMovers implements AutoCloseable {
     /** By {@link Kubelet#processName}. */
     private final Map<String, Attempt> attempts = new ConcurrentHashMap<>();
 
-    InProcessMovers(ControllerClient api, PodConfig config, SecretVolumes secrets, PodStatusWriter status) {
+    InProcessMovers(ControllerClient api, PodConfig config, SecretVolumes secrets, PodStatusWriter status, Path disks) {
+        this.disks = disks;
         this.api = api;
         this.config = config;
         this.secrets = secrets;
@@ -135,14 +137,14 @@ final class InProcessMovers implements AutoCloseable {
         return new Attempt(record, CompletableFuture.supplyAsync(() -> run(record.pod(), tlsDirectory), thread));
     }
 
-    private static RunningMover run(String pod, Path tlsDirectory) {
+    private RunningMover run(String pod, Path tlsDirectory) {
         TlsIdentity identity = null;
         try {
             identity = TlsIdentity.open(tlsDirectory);
-            Mover mover = Mover.start(
+            Mover mover = Mover.startLocal(
                     new InetSocketAddress(InetAddress.getByAddress(new byte[] {127, 0, 0, 1}), 0),
                     identity,
-                    /* allowsDirectories= */ true,
+                    disks,
                     new SimpleMeterRegistry());
             LOG.info("Pod {} started in this process, on port {}", pod, mover.port());
             return new RunningMover(mover, identity);

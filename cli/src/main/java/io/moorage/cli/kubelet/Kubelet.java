@@ -116,7 +116,7 @@ public final class Kubelet implements PodRunner {
         this.probes = new ReadinessProbes(wakeUp);
         this.files = new PodFiles(run);
         this.secrets = new SecretVolumes(api, configs);
-        this.movers = new InProcessMovers(api, config, secrets, status);
+        this.movers = new InProcessMovers(api, config, secrets, status, directory.resolve("data"));
         this.settings = settings;
     }
 

@@ -286,7 +286,12 @@ public final class ServedCluster {
 
     private void startOperator() {
         hasStartedOperator = true;
-        start(mover, () -> Mover.startInProcess(new SimpleMeterRegistry(), this::encryptionKeys));
+        start(
+                mover,
+                () -> Mover.startInProcess(
+                        new SimpleMeterRegistry(),
+                        this::encryptionKeys,
+                        ServeDirectory.node(settings.directory()).getParent()));
         start(operator, () -> {
             MoorageOperator started = new MoorageOperator(
                     client.get(),

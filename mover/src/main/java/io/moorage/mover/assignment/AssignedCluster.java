@@ -8,6 +8,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.form.ClusterKeys;
+import io.moorage.mover.ownership.SoleOwnership;
 import io.moorage.objectstore.ColdTargets;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.objectstore.TargetLocation;
@@ -22,6 +23,7 @@ import io.moorage.protocol.v1.MoverAssignment;
 import io.moorage.protocol.v1.Upkeep;
 import io.moorage.protocol.v1.VolumeWish;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -65,12 +67,14 @@ public final class AssignedCluster implements AutoCloseable {
     private volatile ClusterAccess access = ClusterAccess.getDefaultInstance();
     private volatile @Nullable Wishes wishes;
     private boolean hasOwnKeys;
+    private volatile SoleOwnership ownership;
 
     /** @param client is closed with this object */
     public AssignedCluster(MoorageClient client, StoreLocations stores, InstantSource clock) {
         this.client = client;
         this.stores = stores;
         this.clock = clock;
+        this.ownership = SoleOwnership.of(client, () -> access.getResource(), null);
     }
 
     /**
@@ -91,6 +95,16 @@ public final class AssignedCluster implements AutoCloseable {
     public synchronized void useKeys(Supplier<ClusterKeys> source) {
         hasOwnKeys = true;
         client.setClusterKeys(source);
+    }
+
+    /** Identifies a local cluster by the directory of its nodes, because a copy of it has the same resources. Precedes the first job. */
+    public void residesIn(Path directory) {
+        ownership = SoleOwnership.of(client, () -> access.getResource(), directory);
+    }
+
+    /** A job asks this before it deletes or replaces anything outside of the cluster. */
+    public SoleOwnership ownership() {
+        return ownership;
     }
 
     public synchronized void update(MoverAssignment assignment) {

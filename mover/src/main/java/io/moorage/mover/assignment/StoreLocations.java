@@ -37,13 +37,17 @@ public final class StoreLocations {
      */
     public TargetLocation target(Supplier<StoreLocation> newest) throws RepositoryException {
         StoreLocation first = newest.get();
-        AtomicReference<StoreLocation> last = new AtomicReference<>(first);
+        // Decoding a system's bundle of CAs takes longer than a request.
+        record Decoded(StoreLocation location, Map<Credential, String> credentials) {}
+        AtomicReference<Decoded> last = new AtomicReference<>(new Decoded(first, credentials(first)));
         return target(first).withRenewal(() -> {
             StoreLocation next = newest.get();
-            if (next.getUrl().equals(first.getUrl()) && next.getEndpoint().equals(first.getEndpoint())) {
-                last.set(next);
+            if (!next.equals(Objects.requireNonNull(last.get()).location())
+                    && next.getUrl().equals(first.getUrl())
+                    && next.getEndpoint().equals(first.getEndpoint())) {
+                last.set(new Decoded(next, credentials(next)));
             }
-            return credentials(Objects.requireNonNull(last.get()));
+            return Objects.requireNonNull(last.get()).credentials();
         });
     }
 

@@ -100,6 +100,13 @@ public final class BackupJob extends RepositoryJob {
 
     private void begin(JobSpec wanted) throws IOException {
         BackupWork work = wanted.getBackup();
+        // The backups of a copy would count in the original's retention, and displace its backups.
+        Optional<String> doubt = work.getSchedule().isEmpty()
+                ? Optional.empty()
+                : cluster.ownership().doubt();
+        if (doubt.isPresent()) {
+            throw new IOException("scheduled backups wait: " + doubt.get());
+        }
         VolumeStore store = cluster.client().store(AssignedCluster.volume(work.getVolume()));
         Repository repository = open(
                 work.getExpectsRepository() || hasOpened ? Repository.Access.EXTEND : Repository.Access.APPEND,

@@ -27,6 +27,7 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class MaintenanceJob extends RepositoryJob {
-    /** @param refusesDeletions whether the target lets nothing be pruned, so that the summary is a failure */
+    /** @param refusesDeletions whether nothing may be pruned, so that the summary is a failure */
     private record Attempt(Maintenance maintenance, SteppedWork steps, boolean refusesDeletions) {}
 
     private final AtomicLong doneBytes = new AtomicLong();
@@ -105,13 +106,15 @@ public final class MaintenanceJob extends RepositoryJob {
             Maintenance maintenance = new Maintenance(open(Repository.Access.INSPECT));
             return new Attempt(maintenance, maintenance.objectLockExtension(previous, now), false);
         }
+        Optional<String> doubt = cluster.ownership().doubt();
+        if (doubt.isPresent()) {
+            return withoutDeleting(new IOException(doubt.get()), work);
+        }
         Repository repository;
         try {
             repository = open(Repository.Access.MAINTAIN);
         } catch (RetainedException refusal) {
-            Maintenance maintenance = new Maintenance(open(Repository.Access.READ));
-            return new Attempt(
-                    maintenance, maintenance.dailyWithoutDeleting(refusal, previous, now, work.getVerifyDays()), true);
+            return withoutDeleting(refusal, work);
         }
         List<StoredBackup> scheduled = BackupTags.tagged(repository.backups(), BackupTags.SCHEDULE, work.getSchedule());
         Set<StoredBackup> expired = new HashSet<>();
@@ -123,6 +126,18 @@ public final class MaintenanceJob extends RepositoryJob {
         }
         Maintenance maintenance = new Maintenance(repository);
         return new Attempt(maintenance, maintenance.daily(expired, previous, now, work.getVerifyDays()), false);
+    }
+
+    private Attempt withoutDeleting(IOException refusal, MaintenanceWork work) throws IOException {
+        Maintenance maintenance = new Maintenance(open(Repository.Access.READ));
+        return new Attempt(
+                maintenance,
+                maintenance.dailyWithoutDeleting(
+                        refusal,
+                        Instant.ofEpochMilli(work.getPreviousMs()),
+                        Instant.ofEpochMilli(work.getNowMs()),
+                        work.getVerifyDays()),
+                true);
     }
 
     /**

@@ -59,6 +59,17 @@ class StoreLocationsTest {
     }
 
     @Test
+    void unchangedCredentialsAreDecodedOnce() throws IOException {
+        StoreLocation.Builder location = StoreLocation.newBuilder()
+                .setUrl("s3://bucket")
+                .putCredentials("ca.crt", ByteString.copyFromUtf8("bundle"));
+        var newest = new StoreLocations(false).target(location::build).renewal().orElseThrow();
+        var first = newest.get();
+
+        assertThat(newest.get()).hasSize(1).isSameAs(first);
+    }
+
+    @Test
     void podRefusesDirectories() {
         StoreLocation directory =
                 StoreLocation.newBuilder().setUrl("file:///backups").build();

@@ -2,22 +2,28 @@ package io.moorage.operator.mover;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.base.Strings;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.client.form.ClusterKeys;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.TierTypes;
 import io.moorage.crds.TierTypes.ColdStore;
 import io.moorage.operator.common.ClusterClients;
+import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.identity.StoreCredentials;
 import io.moorage.operator.keys.KeySources;
 import io.moorage.operator.tiering.TierPolicies;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.TimeScale;
 import io.moorage.protocol.v1.ClusterAccess;
+import io.moorage.protocol.v1.ClusterResource;
 import io.moorage.protocol.v1.ColdStoreAccess;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
@@ -56,9 +62,22 @@ public final class MoverAccess {
             secrets.invalidate(sources);
         }
         return known.toBuilder()
+                .setResource(describe(cluster))
                 .addAllNodes(clients.get(cluster, kubernetes).admin().addresses())
                 .setBytesPerSecond(
                         PromisedSpace.bytes(cluster.getSpec().rebalancing().bytesPerSecond()))
+                .build();
+    }
+
+    private static ClusterResource describe(StorageCluster cluster) {
+        ObjectMeta metadata = cluster.getMetadata();
+        String created = metadata.getCreationTimestamp();
+        return ClusterResource.newBuilder()
+                .setNamespace(metadata.getNamespace())
+                .setName(metadata.getName())
+                .setUid(Strings.nullToEmpty(metadata.getUid()))
+                .setCreatedAtMs(created == null ? 0 : Instant.parse(created).toEpochMilli())
+                .setConfirmation(CustomResources.annotations(cluster).getOrDefault(Moorage.SOLE_OWNER_ANNOTATION, ""))
                 .build();
     }
 

@@ -1,0 +1,217 @@
+package io.moorage.mover.ownership;
+
+import io.moorage.client.MoorageClient;
+import io.moorage.client.MoorageException;
+import io.moorage.protocol.Hashes;
+import io.moorage.protocol.ObjectStore;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.v1.ClusterResource;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides whether this cluster is the sole owner of what it has stored elsewhere. A copy of its disks has the same ids and credentials, and
+ * would delete what the original still needs. There are two signs of a copy:
+ *
+ * <ul>
+ *   <li>The cluster records its {@link Residence} in its own data. A copy finds a record that names another residence. Without a record,
+ *       the cluster is the original if its data has been in this residence from the beginning.
+ *   <li>Each mover records a random <i>mark</i>, and puts it into a cold store in place of the earlier ones. A mark that the record lacks
+ *       is a twin's. A mover whose mark was removed writes a new one, so twins that both run notice each other, even if their machines look alike.
+ * </ul>
+ *
+ * <p>The doubt lasts until the owner confirms with a code. The code depends on the signs, so a copied confirmation confirms nothing.
+ * Thread-safe, with one caller of {@link #visit} at a time. No lock is held while a cold store is called.
+ */
+@NullMarked
+public final class SoleOwnership {
+    private static final Logger LOG = LoggerFactory.getLogger(SoleOwnership.class);
+    private static final int MAX_MARKS = 1000;
+    private static final Pattern MARK = Pattern.compile("[0-9a-f]{16}");
+
+    /**
+     * What a cluster has recorded.
+     *
+     * @param lineage is equal in a cluster and its copies
+     * @param version 0 before the first record
+     * @param marks oldest first
+     */
+    record Deed(String lineage, long createdAtMs, long version, String residence, List<String> marks) {}
+
+    /** The cluster's own data. */
+    interface Ledger {
+        Residence residence() throws IOException;
+
+        Deed read() throws IOException;
+
+        /** Fails if the record has changed since it was read. */
+        void replace(Deed former, String residence, List<String> marks) throws IOException;
+    }
+
+    private final Ledger ledger;
+    private final Supplier<ClusterResource> resource;
+    private final RandomGenerator random;
+
+    /** By cold store, the marks of twins. */
+    private final Map<String, List<String>> foreignMarks = new TreeMap<>();
+    /** By cold store, the mark that this mover has drawn. */
+    private final Map<String, String> ownMarks = new HashMap<>();
+    /** The cold stores that have received their mark. */
+    private final Set<String> marked = ConcurrentHashMap.newKeySet();
+
+    /** The residence that the record is known to name; empty until then. */
+    private String recorded = "";
+
+    private String loggedCode = "";
+
+    SoleOwnership(Ledger ledger, Supplier<ClusterResource> resource, RandomGenerator random) {
+        this.ledger = ledger;
+        this.resource = resource;
+        this.random = random;
+    }
+
+    /** The directory has the data directories of a local cluster's nodes, and is null on Kubernetes. */
+    public static SoleOwnership of(MoorageClient client, Supplier<ClusterResource> resource, @Nullable Path directory) {
+        return new SoleOwnership(new SystemVolumeLedger(client, resource, directory), resource, new SecureRandom());
+    }
+
+    /**
+     * Returns why this cluster must not delete or replace anything outside of itself, and how its owner confirms; empty if it may.
+     * It calls the storage nodes only while there is a doubt.
+     */
+    public synchronized Optional<String> doubt() {
+        if (resource.get().getUid().isEmpty()) {
+            // An operator of an earlier release could not pass a confirmation on.
+            return Optional.empty();
+        }
+        try {
+            Residence here = ledger.residence();
+            List<String> foreign =
+                    foreignMarks.values().stream().flatMap(List::stream).toList();
+            return here.id().equals(recorded) && foreign.isEmpty()
+                    ? Optional.empty()
+                    : decide(ledger.read(), here, foreign);
+        } catch (IOException | MoorageException e) {
+            return Optional.of("it is not known yet whether this cluster is the original or a copy: " + Reasons.of(e));
+        }
+    }
+
+    private Optional<String> decide(Deed deed, Residence here, List<String> foreign) throws IOException {
+        boolean isAtHome = isAtHome(deed, here);
+        if (!isAtHome || !foreign.isEmpty()) {
+            String code = digest(here.id() + " " + (isAtHome ? String.join(" ", foreign) : deed.residence));
+            if (!code.equals(resource.get().getConfirmation())) {
+                return Optional.of(explain(isAtHome, code));
+            }
+            append(deed, here, foreign);
+            foreignMarks.clear();
+            LOG.info("The owner has confirmed that no other copy of this cluster is in use");
+        } else if (deed.version == 0) {
+            try {
+                append(deed, here, List.of());
+            } catch (IOException | MoorageException e) {
+                // A full disk must not stop backups.
+                LOG.debug("The cluster's residence is recorded later: {}", Reasons.of(e));
+                return Optional.empty();
+            }
+        }
+        recorded = here.id();
+        return Optional.empty();
+    }
+
+    private static boolean isAtHome(Deed deed, Residence here) {
+        return deed.version == 0 ? here.sinceMs() <= deed.createdAtMs : deed.residence.equals(here.id());
+    }
+
+    private String explain(boolean isAtHome, String code) {
+        ClusterResource cluster = resource.get();
+        String text = (isAtHome
+                        ? "another copy of this cluster has used its cold store"
+                        : "this cluster may be a copy, because its data is not where it was written")
+                + ". If no other copy will be used again, confirm that: kubectl annotate --overwrite -n "
+                + cluster.getNamespace() + " storagecluster " + cluster.getName() + " moorage.io/sole-owner=" + code;
+        if (!code.equals(loggedCode)) {
+            loggedCode = code;
+            LOG.warn("Nothing is deleted outside of this cluster: {}", text);
+        }
+        return text;
+    }
+
+    private void append(Deed deed, Residence here, List<String> marks) throws IOException {
+        List<String> all = Stream.concat(deed.marks.stream(), marks.stream()).toList();
+        ledger.replace(deed, here.id(), all.subList(Math.max(0, all.size() - MAX_MARKS), all.size()));
+    }
+
+    /** Looks for the marks of twins in a cold store, and leaves its own. A cluster that knows itself to be a copy leaves none. */
+    public void visit(String storeId, ObjectStore store) throws IOException {
+        if (resource.get().getUid().isEmpty()) {
+            return;
+        }
+        String directory = "clusters/" + ledger.read().lineage;
+        List<String> found = store.listPaths(directory).stream()
+                .map(path -> path.substring(path.lastIndexOf('/') + 1))
+                .filter(MARK.asMatchPredicate())
+                .sorted()
+                .toList();
+        List<String> outdated = new ArrayList<>();
+        Optional<String> own = compare(storeId, found, outdated);
+        if (own.isEmpty()) {
+            return;
+        }
+        if (!found.contains(own.get())) {
+            byte[] content = "Moorage notices copies of a cluster by this object.\n".getBytes(StandardCharsets.UTF_8);
+            store.write(directory + "/" + own.get(), content, content.length);
+        }
+        marked.add(storeId);
+        for (String mark : outdated) {
+            store.delete(directory + "/" + mark);
+        }
+    }
+
+    /** Returns the mark that the store is to have, and adds this cluster's earlier marks to {@code outdated}. */
+    private synchronized Optional<String> compare(String storeId, List<String> found, List<String> outdated)
+            throws IOException {
+        // The record is read after the listing, so it has the marks of all movers of this cluster.
+        Deed deed = ledger.read();
+        Residence here = ledger.residence();
+        foreignMarks.put(
+                storeId,
+                found.stream().filter(mark -> !deed.marks.contains(mark)).toList());
+        if (!isAtHome(deed, here)) {
+            return Optional.empty();
+        }
+        String own = ownMarks.get(storeId);
+        if (own == null || (marked.contains(storeId) && !found.contains(own))) {
+            own = HexFormat.of().toHexDigits(random.nextLong());
+            append(deed, here, List.of(own));
+            ownMarks.put(storeId, own);
+            marked.remove(storeId);
+        }
+        found.stream().filter(deed.marks::contains).forEach(outdated::add);
+        outdated.remove(own);
+        return Optional.of(own);
+    }
+
+    static String digest(String text) {
+        return HexFormat.of().formatHex(Hashes.sha256(text), 0, 8);
+    }
+}

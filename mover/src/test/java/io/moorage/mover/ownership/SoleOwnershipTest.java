@@ -1,0 +1,147 @@
+package io.moorage.mover.ownership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.moorage.protocol.v1.ClusterResource;
+import io.moorage.testkit.MemoryObjectStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Copies, restarts and confirms clusters at random. The model is the one cluster that the user regards as the owner. */
+class SoleOwnershipTest {
+    private final MemoryObjectStore bucket = new MemoryObjectStore();
+    private final Random random = new Random(1);
+
+    private final class Site implements SoleOwnership.Ledger {
+        final Residence residence;
+        SoleOwnership.Deed deed = new SoleOwnership.Deed("lineage", 10, 0, "", List.of());
+        ClusterResource resource = ClusterResource.newBuilder().setUid("uid").build();
+        SoleOwnership mover;
+        boolean losesAnswers;
+
+        Site(Residence residence) {
+            this.residence = residence;
+            restart();
+        }
+
+        void restart() {
+            mover = new SoleOwnership(this, () -> resource, random);
+        }
+
+        Site copyTo(Residence target) {
+            Site copy = new Site(target);
+            copy.deed = deed;
+            copy.resource = resource;
+            return copy;
+        }
+
+        boolean mayDelete() {
+            try {
+                mover.visit("store", bucket);
+                return mover.doubt().isEmpty();
+            } catch (IOException e) {
+                return false;
+            }
+        }
+
+        void confirm() {
+            if (!mayDelete()) {
+                resource = resource.toBuilder()
+                        .setConfirmation(mover.doubt().orElseThrow().replaceAll(".*=", ""))
+                        .build();
+            }
+            assertThat(mover.doubt()).isEmpty();
+            assertThat(mayDelete()).isTrue();
+        }
+
+        @Override
+        public Residence residence() {
+            return residence;
+        }
+
+        @Override
+        public SoleOwnership.Deed read() {
+            return deed;
+        }
+
+        @Override
+        public void replace(SoleOwnership.Deed former, String place, List<String> marks) throws IOException {
+            assertThat(former).isEqualTo(deed);
+            deed = new SoleOwnership.Deed(deed.lineage(), deed.createdAtMs(), deed.version() + 1, place, marks);
+            if (losesAnswers) {
+                throw new IOException("no answer");
+            }
+        }
+    }
+
+    static LongStream seeds() {
+        return new Random(2).longs(100);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void onlyTheOwnerDeletesAndTriedCopiesDoNotHinderIt(long seed) {
+        random.setSeed(seed);
+        Site owner = new Site(new Residence("first", 0));
+        List<Site> sites = new ArrayList<>(List.of(owner));
+        Set<Site> formerOwners = new HashSet<>();
+        boolean hasFormerOwnerRun = false;
+        for (int step = 0; step < 100; step++) {
+            Site site = sites.get(random.nextInt(sites.size()));
+            switch (random.nextInt(12)) {
+                case 0 -> sites.add(site.copyTo(new Residence("copy-" + step, 20)));
+                case 1, 2 -> site.restart();
+                case 3 -> {
+                    site.confirm();
+                    formerOwners.add(owner);
+                    formerOwners.remove(site);
+                    owner = site;
+                    hasFormerOwnerRun = false;
+                }
+                default -> {
+                    site.losesAnswers = random.nextInt(5) == 0;
+                    boolean mayDelete = site.mayDelete();
+                    hasFormerOwnerRun |= formerOwners.contains(site);
+                    if (!site.equals(owner) || !(hasFormerOwnerRun || site.losesAnswers)) {
+                        assertThat(mayDelete).as("step %d", step).isEqualTo(site.equals(owner));
+                    }
+                    site.losesAnswers = false;
+                }
+            }
+        }
+    }
+
+    @Test
+    void twinsOnMachinesThatLookAlikeNoticeEachOther() {
+        Site original = new Site(new Residence("same", 0));
+        assertThat(original.mayDelete()).isTrue();
+        Site twin = original.copyTo(original.residence);
+        twin.mayDelete();
+
+        assertThat(original.mayDelete()).isFalse();
+        assertThat(twin.mayDelete()).isFalse();
+        original.confirm();
+        assertThat(bucket.listPaths("clusters")).hasSize(1);
+        assertThat(twin.mayDelete()).isFalse();
+    }
+
+    @Test
+    void residenceFollowsARenamedDirectory(@TempDir Path root) throws IOException {
+        Path first = Files.createDirectory(root.resolve("first"));
+        String id = Residence.of(first).id();
+
+        assertThat(Residence.of(Files.move(first, root.resolve("moved"))).id()).isEqualTo(id);
+        assertThat(Residence.of(Files.createDirectory(first)).id()).isNotEqualTo(id);
+    }
+}
