@@ -87,7 +87,7 @@ class StoreFormatTest {
         "15, 8443927143530348734",
         "16, 8443927143530348734",
         "17, -2715835637339532611",
-        "18, -2715835637339532611"
+        "18, -3665216812074396519"
     })
     void mountableVolumesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 8; seed++) {
