@@ -112,7 +112,7 @@ class FormatUpgradeTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {11, 15})
+    @ValueSource(ints = {11, 15, 17})
     void treeIsRaisedAndRestored(int format) throws Exception {
         FormerRelease.unpack(FormerTree.resource(format), directory);
         try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of())) {

@@ -28,7 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** A mountable volume in a store of format 11, 12 or 14, in which one file was renamed and another replaced after a snapshot. */
+/** A mountable volume in a store of an earlier format, in which one file was renamed and another replaced after a snapshot. */
 final class FormerTree {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final CallOptions CALL = CallOptions.DEFAULT.withDeadline(PATIENCE);
