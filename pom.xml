@@ -59,6 +59,11 @@
     <test.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.jvm>
     <!-- Tests of clusters wait for half of their time, so two cores have room for three. -->
     <test.forks>3</test.forks>
+    <!-- Each test class logs to a file in target/surefire-reports. FailureLogs, in test.shared, names that file if a test fails. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <test.shared>${maven.multiModuleProjectDirectory}/test-kit/src/shared</test.shared>
+    <!-- Whether Maven prints only the totals of each module, and not two lines for each class. -->
+    <test.onlyTotals>true</test.onlyTotals>
     <!-- Runs the tests that the profile "drills" repeats as users run Moorage. CI names a java of the image's version. -->
     <test.imageJava>${java.home}/bin/java</test.imageJava>
     <!-- ./mvnw verify runs these tests, except for the slow ones and the drills. -->
@@ -533,6 +538,11 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
@@ -573,6 +583,17 @@
               <arg>-Xlint:${javac.lint}</arg>
             </compilerArgs>
           </configuration>
+          <executions>
+            <execution>
+              <id>default-testCompile</id>
+              <configuration>
+                <compileSourceRoots>
+                  <root>${project.build.testSourceDirectory}</root>
+                  <root>${test.shared}/java</root>
+                </compileSourceRoots>
+              </configuration>
+            </execution>
+          </executions>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -588,10 +609,18 @@
               <exclude>${test.drills}</exclude>
             </excludes>
             <forkCount>${test.forks}</forkCount>
+            <statelessTestsetInfoReporter>
+              <disable>${test.onlyTotals}</disable>
+            </statelessTestsetInfoReporter>
             <argLine>${test.jvm} -Dmoorage.test.speedUp=4 ${test.jvm.options}</argLine>
             <properties>
-              <configurationParameters>junit.jupiter.extensions.autodetection.enabled = true</configurationParameters>
+              <configurationParameters>
+                junit.jupiter.extensions.autodetection.enabled = true
+                moorage.test.redirected = ${maven.test.redirectTestOutputToFile}
+                moorage.test.log = ${project.build.directory}/surefire-reports/{class}-output.txt
+              </configurationParameters>
             </properties>
+            <additionalClasspathElements>${test.shared}/resources</additionalClasspathElements>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -607,8 +636,13 @@
             <forkCount>1</forkCount>
             <argLine>${test.jvm} ${test.jvm.options}</argLine>
             <properties>
-              <configurationParameters>junit.jupiter.extensions.autodetection.enabled = true</configurationParameters>
+              <configurationParameters>
+                junit.jupiter.extensions.autodetection.enabled = true
+                moorage.test.redirected = ${maven.test.redirectTestOutputToFile}
+                moorage.test.log = ${project.build.directory}/failsafe-reports/{class}*-output.txt
+              </configurationParameters>
             </properties>
+            <additionalClasspathElements>${test.shared}/resources</additionalClasspathElements>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
           <executions>
@@ -910,6 +944,19 @@
           </plugin>
         </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- Tests and benchmarks that -Dtest selects print to the terminal. -->
+      <id>selected-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
+        <test.onlyTotals>false</test.onlyTotals>
+      </properties>
     </profile>
     <profile>
       <id>image</id>

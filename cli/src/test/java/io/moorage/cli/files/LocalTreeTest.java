@@ -71,7 +71,9 @@ class LocalTreeTest {
             Path target = directory.toRealPath().resolve("round-" + round);
             Map<String, Path> paths = place(target, LocalTreeTest::foldAsApfs, keys);
             assertThat(paths.size() + warnings.size()).isEqualTo(keys.size());
-            paths.forEach((key, path) -> assertThat(path.normalize()).hasToString(target + "/" + key));
+            // On macOS, Java 17 normalizes the Unicode of paths.
+            paths.forEach((key, path) ->
+                    assertThat(path.normalize().toString()).isEqualToNormalizingUnicode(target + "/" + key));
             List<String> folded =
                     paths.keySet().stream().map(LocalTreeTest::foldAsApfs).toList();
             assertThat(folded).doesNotHaveDuplicates();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.primitives.Bytes;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -42,6 +43,9 @@ class KeyFilesTest {
         "genpkey -algorithm rsa-pss, false"
     })
     void readsEachFormOfAKey(String generator, boolean hasOlderForm) throws Exception {
+        assumeTrue(
+                new String(openssl("version"), StandardCharsets.UTF_8).startsWith("OpenSSL"),
+                "this openssl is LibreSSL, as on macOS, which lacks some of these options");
         byte[] generated = openssl(generator);
         Files.write(directory.resolve("key"), generated);
         byte[] pem = openssl("req -x509 -key key -subj /CN=test -days 1");
