@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Executes the code blocks of laptop.md, with a temporary directory for ~/.moorage and other ports. Needs curl, aws and kubectl.
+# Executes the local cluster of the README and then the code blocks of laptop.md,
+# with a temporary directory for ~/.moorage and other ports. Needs curl, aws and kubectl.
 #
 #   TOUR_PORTS=31000 docs/tutorial/laptop-test.sh     the first port; 21000 by default
 set -euo pipefail
@@ -9,7 +10,7 @@ home=$(cd "$(dirname "$0")/../.." && pwd) work=$(mktemp -d) port=${TOUR_PORTS:-2
 
 unset "${!AWS_@}" MOORAGE_API MOORAGE_CREDENTIALS
 export MOORAGE_DATA=$work/cluster AWS_CONFIG_FILE=/dev/null AWS_EC2_METADATA_DISABLED=true
-substitutions=(-e "s|~/.moorage|$MOORAGE_DATA|" -e "s|moorage up\$|& --port-base $port|" -e "s|:8000|:$port|" -e "s|:9000|:$((port + 70))|")
+substitutions=(-e "s|~/.moorage|$MOORAGE_DATA|" -e "s|7700|$port|" -e "s|:7770|:$((port + 70))|")
 # The answer "no" has the exit code 4.
 substitutions+=(-e "s/.*moorage can ann write.*/answer=0; & || answer=\$?; [ \$answer = 4 ]/")
 finish() {
@@ -20,6 +21,10 @@ finish() {
   exit "$code"
 }
 trap finish EXIT
+
+echo "== README"
+sed -n '/^\.\/moorage up/,/^```/p' "$home/README.md" | grep -v -e '^```' -e 'moorage console' | sed "${substitutions[@]}" >"$work/readme.sh"
+(cd "$home" && bash -e "$work/readme.sh")
 
 export PATH=$home:$PATH
 mkdir "$work/empty"
