@@ -958,7 +958,7 @@ components:
         usage: {type: object, properties: {entries: {type: integer}, bytes: {type: integer}, storedBytes: {type: integer}, coldBytes: {type: integer, description: In cold stores; not part of storedBytes}, borrowedBytes: {type: integer, description: Stored by the source of a clone; not part of storedBytes or of the exclusiveBytes of a snapshot}, extents: {type: integer}, outdatedExtents: {type: integer}, historyEntries: {type: integer}, keptVersions: {type: integer}}}
         status:
           type: object
-          properties: {phase: {enum: [Ready, Degraded, Unavailable, Pending, Deleting, Deleted], description: 'Degraded: works with fewer copies or less space than specified. Deleting: a finalizer of another tool delays it'}, reason: {type: string}, replicas: {type: array, items: {type: object, properties: {node: {type: string}, nodeId: {type: string}, role: {type: string}, lag: {type: integer}, missingExtents: {type: integer}, state: {type: string}}}}}
+          properties: {phase: {enum: [Ready, Degraded, Unavailable, Pending, Deleting, Deleted], description: 'Degraded: works with fewer copies or less space than specified. Deleting: a finalizer of another tool delays it'}, reason: {type: string}, mayHaveUnreadableFiles: {type: boolean}, replicas: {type: array, items: {type: object, properties: {node: {type: string}, nodeId: {type: string}, role: {type: string}, lag: {type: integer}, missingExtents: {type: integer}, state: {type: string}}}}}
         publicAccess: {type: string, description: 'Only in answers to GET: what opens the volume to everybody; empty if nothing does'}
         rules: {type: object, description: 'Only in the answer to a GET of one volume: its S3 settings in words for people. A field is null if S3 would not show that setting to the caller', properties: {objectLock: {type: [string, 'null']}, defaultEncryption: {type: [string, 'null']}, lifecycle: {type: [array, 'null'], items: {type: string}}}}
     KeyChoice:
@@ -1492,6 +1492,7 @@ components:
         freeing: {type: string, description: How much deleted data is still on the disks}
         checks: {type: array, items: {type: string}, description: The progress of each running fsck}
         spaceWarning: {type: string}
+        kubernetesUnreachable: {type: boolean, description: 'Whether this API server lacks its connection to the Kubernetes API'}
         publicVolumes: {type: object, additionalProperties: {type: string}}
         ruleWarnings: {type: array, items: {type: string}}
         volumes: {type: array, items: {$ref: '#/components/schemas/Volume'}}

@@ -48,9 +48,7 @@ final class ServeWarmup {
                     "MOORAGE_PORT",
                     Integer.toString(port + 1),
                     "MOORAGE_S3_PORT",
-                    Integer.toString(port),
-                    "MOORAGE_KUBERNETES_PORT",
-                    "none");
+                    Integer.toString(port));
             Thread server =
                     new Thread(() -> MoorageCommand.run(Console.ofProcess(), environment, "serve", arguments[0]));
             server.start();

@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
-import io.moorage.api.kubernetes.OneProcessAdvice;
+import io.moorage.crds.Remedies;
+import io.moorage.crds.StorageClusterSpecBuilder;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -86,12 +87,19 @@ class MessagesTest {
     void serveIsNotAdvisedToRaiseWhatItCannotChange() {
         Pattern refused = Pattern.compile("raise [^;]*spec\\.(nodes|resources|storage\\.(size|maxSize))");
 
-        assertThat(find(LITERAL, text -> refused.matcher(text.group()).find())).isNotEmpty();
-        assertThat(find(
-                        LITERAL,
-                        text -> refused.matcher(OneProcessAdvice.reword(text.group()))
-                                .find()))
-                .isEmpty();
+        // NodeCount advises only a cluster that shrinks.
+        assertThat(find(LITERAL, text -> refused.matcher(text.group()).find()))
+                .as("take this advice from Remedies")
+                .singleElement()
+                .asString()
+                .contains("NodeCount.java");
+        Remedies serve = new Remedies(true);
+        assertThat(List.of(
+                        serve.moreSpace(StorageClusterSpecBuilder.builder().build()),
+                        serve.moreToPromise(),
+                        serve.moreMemory(),
+                        serve.moreNodes()))
+                .noneMatch(refused.asPredicate());
     }
 
     @Test

@@ -90,7 +90,12 @@ public final class PromisedSpace {
      * @param format writes a number of bytes for the message
      */
     public static Optional<String> refusal(
-            StorageCluster cluster, long othersBytes, long sizeBytes, double diskFactor, LongFunction<String> format) {
+            StorageCluster cluster,
+            long othersBytes,
+            long sizeBytes,
+            double diskFactor,
+            LongFunction<String> format,
+            Remedies remedies) {
         OptionalLong limit = limitBytes(
                 cluster.getSpec(),
                 cluster.getStatus() == null ? List.of() : cluster.getStatus().nodes());
@@ -104,6 +109,6 @@ public final class PromisedSpace {
                 + " can promise to each replica: its spec.storage.overcommitPercent of "
                 + cluster.getSpec().storage().overcommitPercent() + " allows " + format.apply(limit.getAsLong())
                 + " in all, and other volumes have " + format.apply(othersBytes)
-                + "; raise that field, spec.storage.size or spec.nodes, or delete volumes");
+                + "; " + remedies.moreToPromise());
     }
 }

@@ -93,11 +93,12 @@ public final class LocalKubernetes implements AutoCloseable {
      * @throws IOException if another instance uses the directory, the port is taken, or the stored resources are
      *     damaged
      */
-    public static LocalKubernetes start(Path directory, int port, PodRunner.Factory pods) throws IOException {
+    public static LocalKubernetes start(
+            Path directory, int port, KubernetesServer.YamlReader yaml, PodRunner.Factory pods) throws IOException {
         LocalKubernetes kubernetes = open(directory, pods);
         try {
             new Bootstrap(kubernetes.resources).installDefinitions();
-            kubernetes.listen(port);
+            kubernetes.listen(port, yaml);
             return kubernetes;
         } catch (IOException | RuntimeException e) {
             kubernetes.close();
@@ -147,11 +148,11 @@ public final class LocalKubernetes implements AutoCloseable {
     }
 
     /** Serves the API on a port of 127.0.0.1, and writes {@link Kubeconfig#FILE}. @param port 0 for any free port */
-    public void listen(int port) throws IOException {
+    public void listen(int port, KubernetesServer.YamlReader yaml) throws IOException {
         ServerIdentity identity = ServerIdentity.open(home(directory));
         // The call can be repeated if the file could not be written.
         if (server == null) {
-            server = KubernetesServer.start(api, identity, port);
+            server = KubernetesServer.start(api, identity, port, yaml);
         }
         new Kubeconfig(server.url(), identity.certificateAuthority(), identity.token())
                 .write(directory.resolve(Kubeconfig.FILE));

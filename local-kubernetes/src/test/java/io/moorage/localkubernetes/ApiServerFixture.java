@@ -1,5 +1,6 @@
 package io.moorage.localkubernetes;
 
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.ConfigBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -30,7 +31,7 @@ final class ApiServerFixture implements AutoCloseable {
         new Bootstrap(resources).installDefinitions();
         ServerIdentity identity = ServerIdentity.open(directory);
         api = new KubernetesApi(resources, InstantSource.system());
-        server = KubernetesServer.start(api, identity, 0);
+        server = KubernetesServer.start(api, identity, 0, new YAMLMapper()::readTree);
         Path kubeconfig = directory.resolve("kubeconfig");
         new Kubeconfig(server.url(), identity.certificateAuthority(), identity.token()).write(kubeconfig);
         client = client(kubeconfig);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.api.model.NamespaceBuilder;
@@ -85,7 +86,8 @@ class ControllersTest {
 
     @BeforeEach
     void start() throws Exception {
-        kubernetes = LocalKubernetes.start(directory, 0, (api, claims, wakeUp) -> new InstantPods(api));
+        kubernetes = LocalKubernetes.start(
+                directory, 0, new YAMLMapper()::readTree, (api, claims, wakeUp) -> new InstantPods(api));
         client = ApiServerFixture.client(directory.resolve(Kubeconfig.FILE));
     }
 

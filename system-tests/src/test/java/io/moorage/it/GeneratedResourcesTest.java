@@ -24,6 +24,7 @@ import io.moorage.localkubernetes.controllers.PodRunner;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.operator.cluster.resources.ClusterResources;
 import io.moorage.operator.cluster.resources.UnappliableException;
+import io.moorage.protocol.config.Documents;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,7 +51,8 @@ class GeneratedResourcesTest {
     @BeforeTry
     void start() throws IOException {
         directory = Files.createTempDirectory("moorage-resources");
-        kubernetes = LocalKubernetes.start(directory, 0, (api, claims, wakeUp) -> new NoPods());
+        kubernetes =
+                LocalKubernetes.start(directory, 0, Documents::readYamlBody, (api, claims, wakeUp) -> new NoPods());
         Config config = new ConfigBuilder(
                         Config.fromKubeconfig(directory.resolve(Kubeconfig.FILE).toFile()))
                 .withOnlyHttpWatches(true)

@@ -81,6 +81,7 @@ class ServeIT {
                 .forEach(it -> server.environment.put(it.getKey(), it.getValue().asText()));
         server.environment.put("MOORAGE_SECRET_KEY", "first \"secret\"");
         server.start();
+        assertThat(directory.resolve("data").toFile().list()).contains("credentials", "curlrc", "kubeconfig");
         assertThat(server.output()).doesNotContain("first \"secret");
         JsonNode check = service.at("/healthcheck/test");
         assertThat(check.get(check.size() - 2).asText()).isEqualTo("moorage");

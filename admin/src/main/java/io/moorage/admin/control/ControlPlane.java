@@ -315,6 +315,11 @@ public interface ControlPlane extends AutoCloseable {
         return "";
     }
 
+    /** Whether changes of resources do not reach this process at present. */
+    default boolean isUnreachable() {
+        return false;
+    }
+
     @Override
     void close();
 }

@@ -15,7 +15,6 @@ import io.moorage.protocol.v1.Volume;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
 
 /**
  * A volume, its phase and its replicas.
@@ -36,10 +35,11 @@ public record ManagedVolume(
         List<ReplicaStatus> members,
         Optional<EncryptionState> encryption,
         RateLimits rateLimits,
-        Coding coding) {
+        Coding coding,
+        boolean mayHaveUnreadableFiles) {
     public ManagedVolume(
             Volume volume, GroupId group, int replicas, Phase phase, String reason, List<ReplicaStatus> members) {
-        this(volume, group, replicas, phase, reason, members, Optional.empty(), RateLimits.NONE, Coding.UNKNOWN);
+        this(volume, group, replicas, phase, reason, members, Optional.empty(), RateLimits.NONE, Coding.UNKNOWN, false);
     }
 
     /**
@@ -57,7 +57,8 @@ public record ManagedVolume(
                 ? new Coding(setting, coding.bytes, coding.names)
                 : new Coding(
                         setting, LossTolerance.ofBytes(cluster, group, volume), LossTolerance.ofNames(cluster, group));
-        return new ManagedVolume(volume, group, replicas, phase, reason, members, encryption, rateLimits, next);
+        return new ManagedVolume(
+                volume, group, replicas, phase, reason, members, encryption, rateLimits, next, mayHaveUnreadableFiles);
     }
 
     /**
@@ -75,16 +76,18 @@ public record ManagedVolume(
     }
 
     public ManagedVolume withEncryption(Optional<EncryptionState> state) {
-        return new ManagedVolume(volume, group, replicas, phase, reason, members, state, rateLimits, coding);
+        return new ManagedVolume(
+                volume, group, replicas, phase, reason, members, state, rateLimits, coding, mayHaveUnreadableFiles);
     }
 
-    public ManagedVolume withReason(UnaryOperator<String> change) {
+    public ManagedVolume withUnreadableFiles(boolean isPossible) {
         return new ManagedVolume(
-                volume, group, replicas, phase, change.apply(reason), members, encryption, rateLimits, coding);
+                volume, group, replicas, phase, reason, members, encryption, rateLimits, coding, isPossible);
     }
 
     public ManagedVolume withRateLimits(RateLimits limits) {
-        return new ManagedVolume(volume, group, replicas, phase, reason, members, encryption, limits, coding);
+        return new ManagedVolume(
+                volume, group, replicas, phase, reason, members, encryption, limits, coding, mayHaveUnreadableFiles);
     }
 
     /** PENDING -> READY <-> DEGRADED <-> UNAVAILABLE; DELETING and DELETED follow a deletion. */
@@ -142,10 +145,10 @@ public record ManagedVolume(
                             .orElse("its group has no leader: " + readyOfAll + "answer"),
                     statuses);
         }
-        Optional<String> problem = cluster.possibleLoss(groupId, volume)
-                .or(() -> ready < statuses.size()
-                        ? Optional.of(readyOfAll + "are ready")
-                        : cluster.missingMembers(groupId, replicas).or(() -> cluster.problemOfData(volume)));
+        Optional<String> loss = cluster.possibleLoss(groupId, volume);
+        Optional<String> problem = loss.or(() -> ready < statuses.size()
+                ? Optional.of(readyOfAll + "are ready")
+                : cluster.missingMembers(groupId, replicas).or(() -> cluster.problemOfData(volume)));
         return new ManagedVolume(
                         volume,
                         groupId,
@@ -153,6 +156,7 @@ public record ManagedVolume(
                         problem.isEmpty() ? Phase.READY : Phase.DEGRADED,
                         problem.orElse(""),
                         statuses)
+                .withUnreadableFiles(loss.isPresent())
                 .withCoding(
                         volume.getSpec().getErasureCode().isEmpty()
                                 ? CodeChoice.OFF

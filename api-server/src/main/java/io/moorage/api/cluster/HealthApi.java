@@ -169,7 +169,8 @@ public final class HealthApi {
                         volumes.stream().map(VolumeJson::of).toList(),
                         NodesApi.json(nodes),
                         freeing(cluster),
-                        unavailable ? List.of() : runningChecks.get()));
+                        unavailable ? List.of() : runningChecks.get(),
+                        plane.isUnreachable()));
     }
 
     /**

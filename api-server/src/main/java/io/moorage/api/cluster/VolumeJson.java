@@ -121,7 +121,8 @@ final class VolumeJson {
                                 each.lag(),
                                 each.missingExtents(),
                                 each.state()))
-                        .toList());
+                        .toList(),
+                status.mayHaveUnreadableFiles());
     }
 
     private static String name(Consistency consistency) {

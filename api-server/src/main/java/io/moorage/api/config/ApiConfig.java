@@ -563,11 +563,10 @@ public record ApiConfig(
                     settings,
                     "s3.cors-origins:",
                     origin,
-                    "(?=.*(\\*|://))(?!.*\\*.*\\*)([^/\\s]+://)?[^/\\s]+",
-                    "an origin without a path and with at most one *, such as http://localhost:3000, https://*.example.org or *");
+                    S3Syntax.CORS_ORIGIN.pattern(),
+                    S3Syntax.CORS_ORIGIN.expected());
         }
-        checkPattern(
-                settings, "s3.region", s3.region(), "[a-z0-9-]{1,63}", "letters, digits and dashes, such as us-east-1");
+        checkPattern(settings, "s3.region", s3.region(), S3Syntax.REGION.pattern(), S3Syntax.REGION.expected());
         for (String domain : s3.domains()) {
             checkPattern(
                     settings,

@@ -2,12 +2,12 @@ package io.moorage.api.files;
 
 import com.google.protobuf.ByteString;
 import io.moorage.api.errors.Problem;
-import io.moorage.api.http.HttpExchange;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.PosixMetadata;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.TreePaths;
+import io.moorage.protocol.config.Documents;
 import io.moorage.protocol.v1.ExtendedAttribute;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.PosixFields;
@@ -45,11 +45,15 @@ record PosixBody(
     /** Parses the value of {@link #HEADER}, which is percent-encoded JSON. */
     static PosixBody ofHeader(String value) throws IOException {
         try {
-            return of(
-                    HttpExchange.parse(PercentCoding.decode(value).getBytes(StandardCharsets.UTF_8), PosixOwner.class));
-        } catch (IllegalArgumentException | Problem e) {
-            throw Problem.invalid(HEADER + " must be percent-encoded JSON, such as {\"uid\":1000,\"gid\":1000}: "
-                    + String.valueOf(e.getMessage()).replace("the body", "it"));
+            PosixOwner owner = Documents.readJson(
+                    PercentCoding.decode(value).getBytes(StandardCharsets.UTF_8), PosixOwner.class, "it");
+            if (owner == null) {
+                throw new IllegalArgumentException("it must be a JSON object");
+            }
+            return of(owner);
+        } catch (IllegalArgumentException | Documents.InvalidException | Problem e) {
+            throw Problem.invalid(
+                    HEADER + " must be percent-encoded JSON, such as {\"uid\":1000,\"gid\":1000}: " + e.getMessage());
         }
     }
 

@@ -33,11 +33,6 @@ public record KubernetesConnection(KubernetesClient client, String namespace, St
         this(client, namespace, cluster, false);
     }
 
-    /** Returns a message of the operator with advice that the users of this cluster can follow. */
-    String fitAdvice(String message) {
-        return isOneProcess && message != null ? OneProcessAdvice.reword(message) : message;
-    }
-
     /** Throws INVALID_ARGUMENT in {@code moorage serve}, for a request that needs several storage nodes. */
     void requireCluster(String refusal) {
         if (isOneProcess) {

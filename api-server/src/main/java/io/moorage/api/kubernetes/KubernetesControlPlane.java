@@ -158,7 +158,6 @@ public final class KubernetesControlPlane implements ControlPlane {
                         ErrorCode.ERROR_CODE_UNAVAILABLE,
                         "volume '" + name + "' is still being created: "
                                 + ManagedVolumes.of(there, live, watch.cluster())
-                                        .withReason(kubernetes::fitAdvice)
                                         .reason(),
                         0,
                         false,
@@ -307,7 +306,6 @@ public final class KubernetesControlPlane implements ControlPlane {
                 .filter(condition ->
                         Moorage.SPACE_LOW.equals(condition.getType()) && "True".equals(condition.getStatus()))
                 .map(Condition::getMessage)
-                .map(kubernetes::fitAdvice)
                 .findFirst()
                 .orElse("");
     }
@@ -322,6 +320,11 @@ public final class KubernetesControlPlane implements ControlPlane {
         return Stream.concat(Stream.of(watch.trouble()), lostKey)
                 .filter(text -> !text.isEmpty())
                 .collect(Collectors.joining("; "));
+    }
+
+    @Override
+    public boolean isUnreachable() {
+        return !watch.trouble().isEmpty();
     }
 
     @Override

@@ -82,10 +82,7 @@ final class KubernetesResources implements ResourceAccess {
                     kubernetes.namespace(),
                     status.conditions().stream()
                             .map(each -> new ClusterCondition(
-                                    each.getType(),
-                                    each.getStatus(),
-                                    each.getReason(),
-                                    kubernetes.fitAdvice(each.getMessage())))
+                                    each.getType(), each.getStatus(), each.getReason(), each.getMessage()))
                             .toList(),
                     Objects.requireNonNullElse(status.capacityBytes(), 0L),
                     Objects.requireNonNullElse(status.usedBytes(), 0L),

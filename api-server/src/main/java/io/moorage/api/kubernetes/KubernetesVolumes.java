@@ -17,6 +17,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.PromisedSpace;
+import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.StorageNodes;
@@ -310,8 +311,12 @@ final class KubernetesVolumes implements VolumeSettings {
                 PromisedSpace::grantedBytes);
         return watch.cluster()
                 .flatMap(cluster -> PromisedSpace.refusal(
-                        cluster, othersBytes, sizeBytes, PromisedSpace.diskFactor(volume), ByteSize::formatQuantity))
-                .map(kubernetes::fitAdvice)
+                        cluster,
+                        othersBytes,
+                        sizeBytes,
+                        PromisedSpace.diskFactor(volume),
+                        ByteSize::formatQuantity,
+                        new Remedies(kubernetes.isOneProcess())))
                 .map(why -> new MoorageException(ErrorCode.ERROR_CODE_QUOTA_EXCEEDED, "volume '" + name + "': " + why));
     }
 
@@ -427,10 +432,7 @@ final class KubernetesVolumes implements VolumeSettings {
     private MoorageException notInEffect(String what, Volume volume) {
         return new MoorageException(
                 ErrorCode.ERROR_CODE_UNAVAILABLE,
-                what + ": "
-                        + VolumeProgress.pending(volume)
-                                .map(kubernetes::fitAdvice)
-                                .orElse("the operator has not reported it"),
+                what + ": " + VolumeProgress.pending(volume).orElse("the operator has not reported it"),
                 0,
                 true,
                 Duration.ofSeconds(1),
@@ -494,7 +496,6 @@ final class KubernetesVolumes implements VolumeSettings {
 
     private ManagedVolume show(Volume volume) {
         ManagedVolume shown = ManagedVolumes.of(volume, live, watch.cluster())
-                .withReason(kubernetes::fitAdvice)
                 .withRateLimits(RateLimitSpecs.limits(volume.getSpec().rateLimits()))
                 .withCoding(
                         VolumeResources.erasureCoding(volume.getSpec()),

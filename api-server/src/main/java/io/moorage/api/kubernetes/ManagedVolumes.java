@@ -64,12 +64,13 @@ final class ManagedVolumes {
         if (status.phase() == ManagedVolume.Phase.READY && unapplied.isPresent()) {
             // It works, but not with all settings of its spec.
             return new ManagedVolume(
-                    status.volume(),
-                    status.group(),
-                    replicas,
-                    refused.isPresent() ? ManagedVolume.Phase.DEGRADED : ManagedVolume.Phase.READY,
-                    unapplied.get(),
-                    status.members());
+                            status.volume(),
+                            status.group(),
+                            replicas,
+                            refused.isPresent() ? ManagedVolume.Phase.DEGRADED : ManagedVolume.Phase.READY,
+                            unapplied.get(),
+                            status.members())
+                    .withUnreadableFiles(lostKey.isPresent());
         }
         return status;
     }

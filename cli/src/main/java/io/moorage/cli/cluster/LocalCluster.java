@@ -228,7 +228,7 @@ public final class LocalCluster {
         }
     }
 
-    /** {@code moorage serve} opens the port of Kubernetes a moment after its other ports. */
+    /** A {@code moorage serve} that is still starting has not written the file yet. */
     private void awaitKubeconfig() throws IOException {
         long deadline = System.nanoTime() + KUBECONFIG_TIMEOUT.toNanos();
         while (supervisor().isRunning() && !Files.exists(kubeconfig()) && System.nanoTime() < deadline) {

@@ -15,6 +15,7 @@ import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.model.HealthReport;
 import io.moorage.sdk.model.NodeStatus;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -397,8 +398,8 @@ public final class LocalClusterClient {
         await(timeout, () -> {
             probeAll();
             // An API server that outlived its supervisor would not see changes until its watches have reconnected.
-            String reason = probe(KUBERNETES_TIMEOUT, ClusterClient::health).reason();
-            return reason.contains("the Kubernetes API") ? reason : "";
+            HealthReport health = probe(KUBERNETES_TIMEOUT, ClusterClient::health);
+            return health.kubernetesUnreachable() ? health.reason() : "";
         });
     }
 

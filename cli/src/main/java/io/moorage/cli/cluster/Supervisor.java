@@ -11,6 +11,7 @@ import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.NodeConnections;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.ServerRuntime;
+import io.moorage.protocol.config.Documents;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -50,6 +51,7 @@ public final class Supervisor implements AutoCloseable {
         kubernetes = LocalKubernetes.start(
                 directory,
                 ports.kubernetes(),
+                Documents::readYamlBody,
                 MountedKeys.recoveredBefore(Kubelet.factory(directory, logs, ports, settings), directory));
         LOG.info("Kubernetes API is served at {}", kubernetes.url());
         client = kubernetes.newClient();

@@ -19,7 +19,6 @@ import io.moorage.cli.commands.RestorePlan.PlannedResource;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.StateNames;
 import io.moorage.crds.Moorage;
-import io.moorage.operator.backup.VolumeRestores;
 import io.moorage.operator.backup.VolumeRestores.RestoreState;
 import io.moorage.protocol.DaemonThreads;
 import java.io.IOException;
@@ -408,7 +407,7 @@ public final class RestoreCommand extends CliCommand {
         }
         cluster.removeFromSpec(volume.resource(), "restoreFrom");
         cluster.awaitOutcome(volume.resource(), List.of(Moorage.DATA_UNAVAILABLE), present -> {});
-        return Optional.of(problem.replace(VolumeRestores.DAMAGE_REMEDY, ". An older backup (--at) may have them"));
+        return Optional.of(problem + " (this command has done so). An older backup (--at) may have them");
     }
 
     private Instant latest() {

@@ -3,7 +3,6 @@ package io.moorage.cli.commands;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.VolumeRestore;
 import io.moorage.backup.repository.Repository;
@@ -13,6 +12,7 @@ import io.moorage.cli.Units;
 import io.moorage.crds.Moorage;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.config.Documents;
 import io.moorage.protocol.config.UserText;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ import java.util.Optional;
 
 /** Turns the resources that are saved in backups into those that restore them in another cluster. Changes nothing itself. */
 final class RestorePlan {
-    private static final YAMLMapper YAML = new YAMLMapper();
+
     private static final String API_VERSION = Moorage.GROUP + "/" + Moorage.VERSION;
 
     /** A resource to create. @param detail follows its kind and name in messages */
@@ -103,9 +103,9 @@ final class RestorePlan {
         }
         ObjectNode volume = resource("Volume", name);
         try {
-            List<ObjectNode> saved = YAML.readerFor(ObjectNode.class)
-                    .<ObjectNode>readValues(restore.resources())
-                    .readAll();
+            List<ObjectNode> saved = Documents.readManifests(restore.resources(), "the saved resources").stream()
+                    .map(ObjectNode.class::cast)
+                    .toList();
             volume = saved.get(0);
             savedByCluster.put(backup.hostname(), saved.subList(1, saved.size()));
         } catch (RepositoryException e) {

@@ -10,6 +10,9 @@ import io.moorage.localkubernetes.Kubeconfig;
 import io.moorage.localkubernetes.controllers.ControllerClient;
 import io.moorage.localkubernetes.controllers.KubernetesObjects;
 import io.moorage.localkubernetes.controllers.VolumeClaims;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.config.Documents;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -133,17 +136,16 @@ final class PodConfig {
 
     private static ObjectNode parse(String text, String name, PodProgram program) throws InvalidConfigException {
         try {
-            JsonNode parsed = YAML.readTree(text);
+            JsonNode parsed = Documents.readYaml(text, program.configFile() + " in configmap \"" + name + "\"");
             if (parsed instanceof ObjectNode object) {
                 return object;
             }
-            if (parsed == null || parsed.isMissingNode() || parsed.isNull()) {
+            if (parsed.isMissingNode()) {
                 return YAML.createObjectNode();
             }
             throw new InvalidConfigException(program.configFile() + " in configmap \"" + name + "\" is not a mapping");
-        } catch (JsonProcessingException e) {
-            throw new InvalidConfigException(
-                    program.configFile() + " in configmap \"" + name + "\" is not YAML: " + e.getOriginalMessage());
+        } catch (IOException e) {
+            throw new InvalidConfigException(Reasons.of(e));
         }
     }
 

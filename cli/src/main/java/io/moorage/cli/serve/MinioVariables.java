@@ -1,11 +1,14 @@
 package io.moorage.cli.serve;
 
+import io.moorage.api.config.S3Syntax;
+import io.moorage.cli.Failure;
 import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -93,28 +96,25 @@ final class MinioVariables {
     static Map<String, String> forParts(SettingSource source, boolean isMiniosCommand) {
         Map<String, String> variables = new HashMap<>(source.environment());
         source.find("", "MOORAGE_S3_REGION", "MINIO_SITE_REGION", "MINIO_REGION", "MINIO_REGION_NAME")
-                .ifPresent(region -> variables.put("MOORAGE_S3_REGION", region.text()));
+                .ifPresent(
+                        region -> variables.put("MOORAGE_S3_REGION", checked(region, region.text(), S3Syntax.REGION)));
         source.find("", "MOORAGE_S3_CORS_ORIGINS", "MINIO_API_CORS_ALLOW_ORIGIN")
                 .map(origins -> origins.text().equals("none")
                         ? ""
-                        : String.join(",", origins.items()).replaceAll("/(?=,|$)", ""))
+                        : origins.items().stream()
+                                .map(origin -> checked(origins, origin.replaceFirst("/$", ""), S3Syntax.CORS_ORIGIN))
+                                .collect(Collectors.joining(",")))
                 .or(() -> isMiniosCommand ? Optional.of("*") : Optional.empty())
                 .ifPresent(origins -> variables.put("MOORAGE_S3_CORS_ORIGINS", origins));
         return variables;
     }
 
-    /** Rewrites an API server's message about a key that {@link #forParts} has filled, so that it names the user's variable. */
-    static String nameSources(String message, ServeSettings settings) {
-        String named = message;
-        for (String variable :
-                List.of("MINIO_SITE_REGION", "MINIO_REGION", "MINIO_REGION_NAME", "MINIO_API_CORS_ALLOW_ORIGIN")) {
-            boolean isObeyed = settings.environment().containsKey(variable)
-                    && settings.warnings().stream().noneMatch(warning -> warning.startsWith(variable + " "));
-            if (isObeyed) {
-                named = named.replace(variable.contains("CORS") ? "s3.cors-origins" : "s3.region", variable);
-            }
+    /** The API server checks the value too, but its message would not name the user's variable. */
+    private static String checked(SettingSource.Setting setting, String value, S3Syntax syntax) {
+        if (!value.matches(syntax.pattern())) {
+            throw Failure.usage(setting.name() + " '" + value + "' must be " + syntax.expected());
         }
-        return named;
+        return value;
     }
 
     /** Returns a warning for each MINIO_ variable that no setting has read. They show no values, which may be secrets. */

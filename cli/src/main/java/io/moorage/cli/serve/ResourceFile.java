@@ -1,14 +1,10 @@
 package io.moorage.cli.serve;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.MappingIterator;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.node.TextNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.moorage.cli.serve.SettingSource.Setting;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.config.Documents;
 import io.moorage.protocol.config.UserText;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -22,16 +18,12 @@ final class ResourceFile {
 
     static List<ObjectNode> read(Setting setting) {
         List<ObjectNode> documents = new ArrayList<>();
-        try (MappingIterator<JsonNode> all = new YAMLMapper()
-                .enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION)
-                .readerFor(JsonNode.class)
-                .readValues(UserText.read(setting.file()))) {
-            while (all.hasNextValue()) {
-                JsonNode document = all.nextValue();
+        try {
+            for (JsonNode document : Documents.readManifests(UserText.read(setting.file()), "it")) {
                 if (document instanceof ObjectNode resource
                         && resource.at("/metadata/name").isTextual()) {
                     documents.add(resource);
-                } else if (document != null && !document.isNull() && !document.equals(TextNode.valueOf(""))) {
+                } else {
                     throw setting.refuse(
                             "its document " + (documents.size() + 1) + " must have apiVersion, kind and metadata.name");
                 }
@@ -39,12 +31,8 @@ final class ResourceFile {
                     throw setting.refuse("it may have at most " + MAX_DOCUMENTS + " documents");
                 }
             }
-        } catch (JsonProcessingException e) {
-            // The parser's own message quotes the line, which may be that of a Secret.
-            throw setting.refuse("it is not valid YAML, or repeats a key"
-                    + (e.getLocation() == null
-                            ? ""
-                            : ", near line " + e.getLocation().getLineNr()));
+        } catch (Documents.InvalidException e) {
+            throw setting.refuse(Reasons.of(e));
         } catch (IOException e) {
             throw setting.refuse("that file cannot be read: " + Reasons.of(e));
         }

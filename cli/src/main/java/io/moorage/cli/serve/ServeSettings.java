@@ -208,12 +208,13 @@ record ServeSettings(
                     id.get().name() + " and " + secret.get().name()
                             + " belong to different keys; set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, and remove the older names");
         }
-        Optional<String> problem =
-                ImportedKeys.findProblem(id.get().text(), secret.get().text());
+        Optional<String> problem = ImportedKeys.findProblem(
+                id.get().name(),
+                id.get().text(),
+                secret.get().name(),
+                secret.get().text());
         if (problem.isPresent()) {
-            throw Failure.usage(problem.get()
-                    .replaceFirst("^" + ImportedKeys.ID, id.get().name())
-                    .replaceFirst("^" + ImportedKeys.SECRET, secret.get().name()));
+            throw Failure.usage(problem.get());
         }
         return Optional.of(new AccessKey(id.get().text(), secret.get().text()));
     }
@@ -254,11 +255,7 @@ record ServeSettings(
         if (setting.items().size() > MAX_S3_DOMAINS) {
             throw setting.refuse("name at most " + MAX_S3_DOMAINS + " domains");
         }
-        try {
-            return S3Domains.of(setting.items());
-        } catch (Failure e) {
-            throw e.withMessage(Reasons.of(e).replaceFirst("^--s3-domain", setting.name()));
-        }
+        return S3Domains.of(setting.name(), setting.items());
     }
 
     /** The host at which programs of this machine reach the server, as in a URL. */

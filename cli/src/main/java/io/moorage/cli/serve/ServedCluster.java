@@ -35,6 +35,7 @@ import io.moorage.protocol.InProcess;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.ServerRuntime;
 import io.moorage.protocol.config.ConfigException;
+import io.moorage.protocol.config.Documents;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Role;
 import java.io.Closeable;
@@ -64,10 +65,10 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>The local Kubernetes opens its store, and {@link DeclaredResources} writes the settings into it.
- *   <li>The storage node and the API server start side by side. The operator and the mover start with them only if the user, a bucket or
+ *   <li>The storage node, the API server and the port of Kubernetes start side by side. The operator and the mover start with them only if the user, a bucket or
  *       the certificate waits for the operator.
- *   <li>When those exist and the groups have leaders, the API server opens its ports. So any answer means that the server is ready.
- *   <li>The operator, the mover and the port of Kubernetes follow, a moment later: their start would delay the first requests.
+ *   <li>When those and the kubeconfig exist, and the groups have leaders, the API server opens its ports. So any answer means that the server is ready.
+ *   <li>The operator and the mover follow a moment later: their start would delay the first requests.
  * </ol>
  *
  * <p>No step depends on a clean stop: the resources and the Raft log are synced before anything is acknowledged.
@@ -93,6 +94,7 @@ public final class ServedCluster {
     private final CompletableFuture<MoorageOperator> operator = new CompletableFuture<>();
     private final CompletableFuture<Mover> mover = new CompletableFuture<>();
     private final CompletableFuture<Void> hasEncryptionKeys = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> isKubernetesOpen = new CompletableFuture<>();
     private final LocalKubernetes kubernetes;
     private final DirectoryParts parts;
     private final DeclaredResources declared;
@@ -185,6 +187,7 @@ public final class ServedCluster {
                 .properties()
                 .forEach(key -> nodeSettings.put(key.getKey(), key.getValue().asText()));
         start(node, () -> StorageNode.start(configs.ofNode(nodeSettings)));
+        start(isKubernetesOpen, this::openKubernetes);
         if (findPending().isPresent()) {
             startOperator();
         }
@@ -218,6 +221,9 @@ public final class ServedCluster {
             await(() -> server.knows(key.id(), buckets)
                     ? Optional.empty()
                     : Optional.of("the API server does not know the user or a bucket"));
+            if (!join(isKubernetesOpen)) {
+                log().warn("the disk is full; kubectl and `moorage backup` work when space is freed on it");
+            }
             server.start();
             api.complete(server);
             log().info(
@@ -227,7 +233,7 @@ public final class ServedCluster {
                             settings.directory());
             return key;
         } catch (ConfigException e) {
-            throw Failure.of(ExitCode.USAGE, MinioVariables.nameSources(Reasons.of(e), settings), e);
+            throw Failure.of(ExitCode.USAGE, Reasons.of(e), e);
         }
     }
 
@@ -314,28 +320,25 @@ public final class ServedCluster {
         if (!hasStartedOperator) {
             startOperator();
         }
-        if (settings.kubernetesPort().isPresent()) {
-            listenWhenThereIsSpace(settings.kubernetesPort().getAsInt());
+        for (boolean isOpen = join(isKubernetesOpen); !isOpen; isOpen = openKubernetes()) {
+            Thread.sleep(FULL_DISK_RETRY_MS);
         }
         join(mover);
         join(operator);
     }
 
-    /** The server is ready by now, so a disk that is too full for the kubeconfig must not end it. */
-    private void listenWhenThereIsSpace(int port) throws IOException, InterruptedException {
-        for (boolean isFirst = true; ; isFirst = false) {
-            try {
-                kubernetes.listen(port);
-                return;
-            } catch (IOException | UncheckedIOException e) {
-                if (!Disk.isFull(e)) {
-                    throw e;
-                }
-                if (isFirst) {
-                    log().warn("the disk is full; kubectl and `moorage backup` work when space is freed on it");
-                }
-                Thread.sleep(FULL_DISK_RETRY_MS);
+    /** Returns false if the disk is too full for the kubeconfig. The server starts nevertheless, so that its user can delete files. */
+    private boolean openKubernetes() throws IOException {
+        try {
+            if (settings.kubernetesPort().isPresent()) {
+                kubernetes.listen(settings.kubernetesPort().getAsInt(), Documents::readYamlBody);
             }
+            return true;
+        } catch (IOException | UncheckedIOException e) {
+            if (!Disk.isFull(e)) {
+                throw e;
+            }
+            return false;
         }
     }
 

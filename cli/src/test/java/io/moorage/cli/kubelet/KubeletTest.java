@@ -20,6 +20,7 @@ import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.process.PortPlan;
 import io.moorage.localkubernetes.Kubeconfig;
 import io.moorage.localkubernetes.LocalKubernetes;
+import io.moorage.protocol.config.Documents;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.testkit.FreePorts;
 import io.moorage.testkit.TestCertificates;
@@ -105,6 +106,7 @@ class KubeletTest {
         kubernetes = LocalKubernetes.start(
                 directory,
                 ports.kubernetes(),
+                Documents::readYamlBody,
                 Kubelet.factory(
                         directory,
                         directory.resolve("run"),

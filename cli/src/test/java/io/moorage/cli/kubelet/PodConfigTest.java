@@ -15,6 +15,7 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.cli.process.PortPlan;
 import io.moorage.localkubernetes.Kubeconfig;
 import io.moorage.localkubernetes.LocalKubernetes;
+import io.moorage.protocol.config.Documents;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -91,6 +92,7 @@ class PodConfigTest {
         try (LocalKubernetes kubernetes = LocalKubernetes.start(
                         directory,
                         0,
+                        Documents::readYamlBody,
                         Kubelet.factory(
                                 directory,
                                 directory.resolve("logs"),

@@ -98,6 +98,20 @@ class ServeSettingsTest {
     }
 
     @Test
+    void resourcesFollowTheRulesOfAllYaml() throws IOException {
+        Path file = directory.resolve("resources.yaml");
+        SettingSource.Setting setting = new SettingSource.Setting("--resources", file.toString());
+        Files.writeString(file, "---\nmetadata: {name: a}\n---\n---\nmetadata: {name: b}\n");
+        assertThat(ResourceFile.read(setting)).hasSize(2);
+        Files.writeString(file, "metadata: {name: &name a}\nstringData: {key: *name}\n");
+        assertThatThrownBy(() -> ResourceFile.read(setting)).hasMessageContaining("alias *name in line 2");
+        Files.writeString(file, "stringData:\n  key: @hidden\n");
+        assertThatThrownBy(() -> ResourceFile.read(setting))
+                .hasMessageContaining("line 2")
+                .hasMessageNotContaining("hidden");
+    }
+
+    @Test
     void refusesADirectoryOfMinioAndLeavesItAlone() throws IOException {
         Files.createDirectory(directory.resolve(".minio.sys"));
         assertThatThrownBy(() -> ServeDirectory.lock(parse("A=b"))).hasMessageContaining("holds the data of MinIO");
@@ -189,10 +203,12 @@ class ServeSettingsTest {
                 .singleElement()
                 .asString()
                 .contains("--certs-dir", "plain HTTP");
-        assertThat(MinioVariables.nameSources("s3.region 'X'", parse("MINIO_REGION=X MINIO_REGION_NAME=y")))
-                .isEqualTo("MINIO_REGION 'X'");
-        assertThat(MinioVariables.nameSources("s3.region 'X'", parse("MOORAGE_S3_REGION=X MINIO_REGION=y")))
-                .isEqualTo("s3.region 'X'");
+        assertThatThrownBy(() -> parse("MINIO_REGION=X MINIO_REGION_NAME=y"))
+                .hasMessageStartingWith("MINIO_REGION 'X'");
+        assertThatThrownBy(() -> parse("MOORAGE_S3_REGION=X MINIO_REGION=y"))
+                .hasMessageStartingWith("MOORAGE_S3_REGION 'X'");
+        assertThatThrownBy(() -> parse("MINIO_API_CORS_ALLOW_ORIGIN=http://a/b"))
+                .hasMessageStartingWith("MINIO_API_CORS_ALLOW_ORIGIN 'http://a/b'");
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             ServeSettings settings =
                     parseAsMinio("A=b", MinioCommandLine.CONSOLE_ADDRESS, "127.0.0.1:" + taken.getLocalPort());

@@ -2,6 +2,7 @@ package io.moorage.client.cluster;
 
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.InProcess;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.Member;
@@ -212,6 +213,11 @@ public final class ClusterSnapshot {
         return new VolumeLosses(current(home), volume)
                 .explain(this)
                 .map(why -> describeLoss(volume.getSpec().getName(), why));
+    }
+
+    /** Whether this is the cluster of {@code moorage serve}. */
+    public boolean isOneProcess() {
+        return nodes().stream().anyMatch(node -> InProcess.isAddress(node.address()));
     }
 
     /** Explains that files of a volume may be unreadable for a cause, and how to find them. */

@@ -4,6 +4,7 @@ import io.moorage.console.web.Words;
 import io.moorage.sdk.model.ClusterState;
 import io.moorage.sdk.model.TrafficReport.Growth;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +53,9 @@ public record Forecast(ClusterState cluster, @Nullable Growth growth, boolean is
             return "A forecast needs an hour";
         }
         return "Data grew by " + Words.bytes(Math.max(0, growth.bytesPerDay())) + " a day in the last "
-                + Words.ago(growth.since()).replace(" ago", "");
+                + Words.span(Duration.between(Instant.parse(growth.since()), Instant.now())
+                        .abs()
+                        .toSeconds());
     }
 
     Optional<Finding> finding() {

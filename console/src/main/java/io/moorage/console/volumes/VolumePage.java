@@ -63,7 +63,7 @@ public final class VolumePage {
 
     /** Searches only the first part of a volume that reports a loss, because the page refreshes itself. */
     private static List<String> unreadable(Visit visit, VolumeInfo volume) throws IOException {
-        if (!volume.status().reason().contains("files may be unreadable")) {
+        if (!volume.status().mayHaveUnreadableFiles()) {
             return List.of();
         }
         try {

@@ -5,6 +5,7 @@
 const Console = (() => {
   const REFRESH_MS = 4000;
   const OFFLINE = 'The server does not answer, so this page may be out of date.';
+  let offlineText = null;
   const toast = () => document.getElementById('toast');
   const csrfToken = () => document.querySelector('meta[name="csrf-token"]').content;
 
@@ -24,6 +25,7 @@ const Console = (() => {
   function showError(source, text) {
     if (source.tagName !== 'FORM') {
       toast().textContent = source.id === 'live' ? OFFLINE + ' ' + text : text;
+      offlineText = source.id === 'live' ? toast().firstChild : null;
       return;
     }
     const error = Object.assign(document.createElement('p'), {className: 'error', role: 'alert', textContent: text});
@@ -135,7 +137,7 @@ const Console = (() => {
   });
   document.addEventListener('htmx:afterSwap', ({detail}) => {
     const isAction = detail.requestConfig.verb === 'post';
-    if (toast() && (isAction || toast().textContent.startsWith(OFFLINE))) {
+    if (toast() && (isAction || toast().contains(offlineText))) {
       toast().textContent = '';
     }
     document.querySelector('.scroll')?.scrollTo(scrolled, 0);

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.moorage.localkubernetes.schema.ResourceCatalog;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,7 +22,6 @@ import org.eclipse.jetty.util.Fields;
 final class KubernetesExchange {
     private static final int MAX_BODY_BYTES = 3 * 1024 * 1024;
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final YAMLMapper YAML = new YAMLMapper();
 
     /** Carries a request and its response. */
     interface Transport {
@@ -52,9 +50,17 @@ final class KubernetesExchange {
     private final String path;
     private final Fields query;
     private final Transport transport;
+    private final KubernetesServer.YamlReader yamlReader;
+
+    /** For a client in this process, which sends JSON also where it announces YAML. */
+    KubernetesExchange(String method, String path, Fields query, Transport transport) {
+        this(method, path, query, transport, JSON::readTree);
+    }
 
     /** @param path percent-encoded */
-    KubernetesExchange(String method, String path, Fields query, Transport transport) {
+    KubernetesExchange(
+            String method, String path, Fields query, Transport transport, KubernetesServer.YamlReader yamlReader) {
+        this.yamlReader = yamlReader;
         this.method = method;
         this.path = path;
         this.query = query;
@@ -188,10 +194,12 @@ final class KubernetesExchange {
                     "the body is '" + type + "'; it must be JSON or YAML, as `kubectl apply -f` sends it");
         }
         try {
-            JsonNode body = (yaml && !transport.isInProcess() ? YAML : JSON).readTree(bytes);
+            JsonNode body = yaml ? yamlReader.parse(bytes) : JSON.readTree(bytes);
             return body == null ? JSON.missingNode() : body;
         } catch (JsonProcessingException e) {
             throw StatusException.badRequest("the body cannot be parsed: " + e.getOriginalMessage());
+        } catch (IOException e) {
+            throw StatusException.badRequest(e.getMessage());
         }
     }
 

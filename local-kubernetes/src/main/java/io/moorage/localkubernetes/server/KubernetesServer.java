@@ -1,5 +1,6 @@
 package io.moorage.localkubernetes.server;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -31,7 +32,13 @@ public final class KubernetesServer implements AutoCloseable {
     private final Server server;
     private final ServerConnector connector;
 
-    private KubernetesServer(KubernetesApi api, ServerIdentity identity, int port) {
+    /** Parses the bodies that are YAML. The embedding program supplies it, so that all its YAML follows the same rules. */
+    public interface YamlReader {
+        /** Returns the only document, or throws an IOException whose message is for the sender. */
+        JsonNode parse(byte[] body) throws IOException;
+    }
+
+    private KubernetesServer(KubernetesApi api, ServerIdentity identity, int port, YamlReader yaml) {
         this.api = api;
         this.identity = identity;
         QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, 2);
@@ -59,15 +66,17 @@ public final class KubernetesServer implements AutoCloseable {
                                 request.getMethod(),
                                 request.getHttpURI().getPath(),
                                 Request.extractQueryParameters(request),
-                                new JettyTransport(request, response, callback)));
+                                new JettyTransport(request, response, callback),
+                                yaml));
                 return true;
             }
         });
     }
 
     /** @param port 0 for any free port. @throws IOException if the port is taken */
-    public static KubernetesServer start(KubernetesApi api, ServerIdentity identity, int port) throws IOException {
-        KubernetesServer server = new KubernetesServer(api, identity, port);
+    public static KubernetesServer start(KubernetesApi api, ServerIdentity identity, int port, YamlReader yaml)
+            throws IOException {
+        KubernetesServer server = new KubernetesServer(api, identity, port, yaml);
         try {
             server.server.start();
             return server;

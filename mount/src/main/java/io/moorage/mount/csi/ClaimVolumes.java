@@ -10,6 +10,7 @@ import io.grpc.StatusRuntimeException;
 import io.moorage.crds.ClaimUsers;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
+import io.moorage.crds.Remedies;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageNodes;
@@ -247,7 +248,13 @@ final class ClaimVolumes {
                 other -> isObserved(other)
                         ? PromisedSpace.grantedBytes(other)
                         : PromisedSpace.bytes(other.getSpec().size()));
-        PromisedSpace.refusal(cluster, othersBytes, bytes, PromisedSpace.diskFactor(volume), ByteSize::formatQuantity)
+        PromisedSpace.refusal(
+                        cluster,
+                        othersBytes,
+                        bytes,
+                        PromisedSpace.diskFactor(volume),
+                        ByteSize::formatQuantity,
+                        Remedies.ON_KUBERNETES)
                 .ifPresent(why -> {
                     throw CsiCalls.failure(Status.OUT_OF_RANGE, why);
                 });

@@ -31,7 +31,7 @@ import java.util.function.UnaryOperator;
  */
 public final class VolumeRestores {
     /** Ends the message about a damaged backup. */
-    public static final String DAMAGE_REMEDY = ". To use the volume without them, remove spec.restoreFrom";
+    private static final String DAMAGE_REMEDY = ". To use the volume without them, remove spec.restoreFrom";
 
     private static final String LABEL = "moorage.io/restoring";
     /** Value of the label until a backup is chosen. */

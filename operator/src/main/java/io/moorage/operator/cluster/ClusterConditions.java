@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.apps.DeploymentStatus;
 import io.moorage.admin.membership.NodeLoss;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
+import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec;
 import io.moorage.crds.StorageClusterStatus;
@@ -58,7 +59,8 @@ final class ClusterConditions {
                 cluster.getSpec(),
                 nodes,
                 round.promisedBytes,
-                NodeLoss.lackOfRoom(round.membershipPolicy(), round.snapshot));
+                NodeLoss.lackOfRoom(round.membershipPolicy(), round.snapshot),
+                round.remedies());
         Optional<String> unfinished = round.rollout
                 .map(workload -> podProblem
                         .or(() -> PodProblems.first(round.apiPods, List.of()))
@@ -231,8 +233,8 @@ final class ClusterConditions {
                     Moorage.DEGRADED,
                     true,
                     "DisksFull",
-                    "storage nodes refuse new data, because their disks are full: " + full
-                            + "; raise spec.storage.size or spec.nodes, or delete data");
+                    "storage nodes refuse new data, because their disks are full: " + full + "; "
+                            + round.remedies().moreSpace(round.cluster.getSpec()) + ", or delete data");
         } else if (!round.groupProblems.isEmpty()) {
             conditions.set(Moorage.DEGRADED, true, "ReplicasNotReady", round.groupProblems.get(0));
         } else if (round.apiRefusal.isPresent()) {
@@ -253,7 +255,8 @@ final class ClusterConditions {
             StorageClusterSpec spec,
             List<NodeStatus> nodes,
             long promisedBytes,
-            Optional<String> noRoomToHeal) {
+            Optional<String> noRoomToHeal,
+            Remedies remedies) {
         int warnPercent = spec.storage().warnUsedPercentOrDefault();
         List<String> filling = nodes.stream()
                 .filter(node -> usedPercent(node) >= warnPercent || node.state().equals("Full"))
@@ -265,9 +268,8 @@ final class ClusterConditions {
                     Moorage.SPACE_LOW,
                     true,
                     DISKS_FILLING,
-                    "disks fill up: " + String.join(", ", filling) + "; spec.storage.warnUsedPercent is " + warnPercent
-                            + "; raise spec.storage." + (spec.storage().maxSize() == null ? "size" : "maxSize")
-                            + " or spec.nodes, or delete data"
+                    "disks fill up: " + String.join(", ", filling) + "; " + remedies.warningThreshold(warnPercent)
+                            + "; " + remedies.moreSpace(spec) + ", or delete data"
                             + noRoomToHeal.map(why -> ". Also, " + why).orElse(""));
         } else if (noRoomToHeal.isPresent()) {
             conditions.set(Moorage.SPACE_LOW, true, "NoRoomToHeal", noRoomToHeal.get());
@@ -279,7 +281,7 @@ final class ClusterConditions {
                     "volumes were promised " + ByteSize.formatQuantity(promisedBytes)
                             + ", but spec.storage.overcommitPercent of "
                             + spec.storage().overcommitPercent() + " allows " + ByteSize.formatQuantity(limitBytes)
-                            + "; raise that field, spec.storage.size or spec.nodes, or delete volumes");
+                            + "; " + remedies.moreToPromise());
         } else {
             conditions.set(
                     Moorage.SPACE_LOW,

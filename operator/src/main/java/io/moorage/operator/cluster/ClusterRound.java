@@ -8,6 +8,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupKeys;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.crds.PromisedSpace;
+import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec.MaintenanceMode;
 import io.moorage.crds.StorageClusterStatus.TlsStatus;
@@ -235,5 +236,9 @@ final class ClusterRound {
     void report(EventRecorder events, String reason, String message) {
         problems.add(new Explanation(reason, message));
         events.warning(cluster, reason, message);
+    }
+
+    Remedies remedies() {
+        return new Remedies(oneProcess.isPresent());
     }
 }

@@ -1,6 +1,7 @@
 package io.moorage.operator.common;
 
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.crds.Remedies;
 import io.moorage.protocol.v1.NodeInfo;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -24,13 +25,12 @@ public final class ReplicaLimit {
                 .count();
         return free >= members || nodes < members
                 ? Optional.empty()
-                : Optional.of(
-                        new Explanation(
-                                "TooManyGroups",
-                                "an encrypted or dedicated volume needs a group of its own on " + members
-                                        + " storage nodes, but "
-                                        + (nodes - free) + " of " + nodes
-                                        + " have no memory for another replica; raise the memory in spec.resources of the"
-                                        + " StorageCluster (1Gi for 17 replicas of a node, 2Gi for 50) or its spec.nodes, or delete such volumes"));
+                : Optional.of(new Explanation(
+                        "TooManyGroups",
+                        "an encrypted or dedicated volume needs a group of its own on " + members
+                                + " storage nodes, but "
+                                + (nodes - free) + " of " + nodes
+                                + " have no memory for another replica; "
+                                + new Remedies(cluster.isOneProcess()).moreMemory() + ", or delete such volumes"));
     }
 }

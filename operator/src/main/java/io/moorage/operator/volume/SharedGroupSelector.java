@@ -1,5 +1,6 @@
 package io.moorage.operator.volume;
 
+import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
@@ -51,7 +52,8 @@ final class SharedGroupSelector {
             }
         }
         if (withFactor == 0) {
-            return new VolumeLocation.Unavailable("NoSuchGroup", noSuchGroup(cluster, replicas, factors));
+            return new VolumeLocation.Unavailable(
+                    "NoSuchGroup", noSuchGroup(cluster, replicas, factors, catalog.remedies()));
         }
         if (candidates.isEmpty()) {
             List<String> fullNodes = catalog.snapshot().fullNodes();
@@ -60,8 +62,8 @@ final class SharedGroupSelector {
             return catalog.snapshot().isComplete() && !fullNodes.isEmpty()
                     ? new VolumeLocation.Unavailable(
                             "NoSpace",
-                            message + ", because the disks of these storage nodes are full: " + fullNodes
-                                    + "; raise its spec.nodes or spec.storage.size")
+                            message + ", because the disks of these storage nodes are full: " + fullNodes + "; "
+                                    + catalog.remedies().moreSpace(cluster.getSpec()))
                     : new VolumeLocation.Unavailable(
                             "GroupsNotReady", message + " with a majority" + catalog.unreachableNodes());
         }
@@ -77,8 +79,8 @@ final class SharedGroupSelector {
                 .orElseGet(() -> new VolumeLocation.Unavailable(
                         "NoSpace",
                         "every group with " + replicas + " replicas in StorageCluster " + clusterName
-                                + " has a member whose disk is full; raise its spec.nodes or spec.storage.size, or delete"
-                                + " data"));
+                                + " has a member whose disk is full; "
+                                + catalog.remedies().moreSpace(cluster.getSpec()) + ", or delete data"));
     }
 
     /** Says how to get a group with this many replicas. A first entry in spec.groups replaces the default groups, so it names them too. */
@@ -99,11 +101,12 @@ final class SharedGroupSelector {
                         .toList();
     }
 
-    private static String noSuchGroup(StorageCluster cluster, int replicas, TreeSet<Integer> factors) {
+    private static String noSuchGroup(
+            StorageCluster cluster, int replicas, TreeSet<Integer> factors, Remedies remedies) {
         String clusterName = cluster.getMetadata().getName();
         if (replicas > cluster.getSpec().nodes()) {
             return "spec.replicas is " + replicas + ", but StorageCluster " + clusterName + " has "
-                    + cluster.getSpec().nodes() + " nodes; raise its spec.nodes, or lower spec.replicas";
+                    + cluster.getSpec().nodes() + " nodes; " + remedies.moreNodes() + ", or lower spec.replicas";
         }
         return "spec.replicas is " + replicas + ", but the groups of StorageCluster " + clusterName + " have " + factors
                 + " replicas; " + adviseToAddPool(cluster, replicas) + ", or set spec.replicas to one of these numbers";

@@ -2,6 +2,7 @@ package io.moorage.operator.volume;
 
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
+import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.operator.common.Explanation;
@@ -25,7 +26,7 @@ final class SizeAdmission {
     }
 
     /** Grants the volume its spec.size, or returns why not. */
-    synchronized Optional<Explanation> admit(Volume volume, StorageCluster cluster) {
+    synchronized Optional<Explanation> admit(Volume volume, StorageCluster cluster, Remedies remedies) {
         long sizeBytes = PromisedSpace.bytes(volume.getSpec().size());
         if (sizeBytes == 0 || cluster.getSpec().storage().overcommitPercent() == null) {
             return Optional.empty();
@@ -50,7 +51,8 @@ final class SizeAdmission {
                 PromisedSpace.totalBytes(others, this::grantedBytes),
                 sizeBytes,
                 PromisedSpace.diskFactor(volume),
-                ByteSize::formatQuantity);
+                ByteSize::formatQuantity,
+                remedies);
         if (refusal.isEmpty()) {
             grantedBytesByUid.put(uid, sizeBytes);
         }

@@ -2,6 +2,7 @@ package io.moorage.operator.volume;
 
 import io.moorage.admin.placement.MisplacedExtents;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.Volume;
@@ -183,7 +184,8 @@ record VolumeAssessment(
             return Optional.of(new Explanation(
                     "TooFewNodes",
                     "spec.replicas is " + replicas + ", but StorageCluster " + clusterName + " has " + nodes
-                            + (nodes == 1 ? " node" : " nodes") + "; raise its spec.nodes, or lower spec.replicas"));
+                            + (nodes == 1 ? " node" : " nodes") + "; "
+                            + new Remedies(home.cluster().isOneProcess()).moreNodes() + ", or lower spec.replicas"));
         }
         long bytes = MisplacedExtents.copiedBytes(home.cluster(), home.group(), volume);
         if (bytes == 0) {

@@ -4,6 +4,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
+import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageClusterStatus.GroupMember;
 import io.moorage.operator.common.GroupMembers;
 import io.moorage.protocol.GroupId;
@@ -196,5 +197,9 @@ public final class VolumeCatalog {
         void remove(long volumeId) {
             volumes.remove(volumeId);
         }
+    }
+
+    Remedies remedies() {
+        return new Remedies(snapshot().isOneProcess());
     }
 }

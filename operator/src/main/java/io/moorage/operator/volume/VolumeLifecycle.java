@@ -6,6 +6,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
+import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeMarks;
@@ -119,7 +120,8 @@ final class VolumeLifecycle {
                     "StorageCluster " + cluster.getMetadata().getName()
                             + " is paused; the volume will be created when it is resumed")));
         } else if (location instanceof VolumeLocation.Selected selected) {
-            Optional<Explanation> refusal = sizes.admit(volume, cluster);
+            Optional<Explanation> refusal =
+                    sizes.admit(volume, cluster, catalog.get().remedies());
             if (refusal.isPresent()) {
                 return refusal.map(VolumeAssessment::unavailable);
             }
@@ -239,7 +241,7 @@ final class VolumeLifecycle {
         long quotaBytes = volume.getSpec().getQuotaBytes();
         // A first size only restricts a volume, and is never refused.
         Optional<Explanation> refusal = quotaBytes > 0 && desired.getQuotaBytes() > quotaBytes
-                ? sizes.admit(resource, cluster)
+                ? sizes.admit(resource, cluster, new Remedies(group.cluster().isOneProcess()))
                 : Optional.empty();
         if (refusal.isPresent()) {
             desired = desired.toBuilder().setQuotaBytes(quotaBytes).build();
@@ -450,7 +452,8 @@ final class VolumeLifecycle {
         long desired = PromisedSpace.bytes(resource.getSpec().size());
         if (present > 0
                 && (desired == 0 || desired > present)
-                && sizes.admit(resource, cluster).isEmpty()) {
+                && sizes.admit(resource, cluster, new Remedies(group.cluster().isOneProcess()))
+                        .isEmpty()) {
             try {
                 group.put(editSpec(
                         cluster,

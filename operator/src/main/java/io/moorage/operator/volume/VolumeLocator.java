@@ -272,7 +272,7 @@ final class VolumeLocator {
                                 ? "spec.replicas is " + volume.getSpec().replicas() + ", but StorageCluster "
                                         + clusterName + " has "
                                         + cluster.getSpec().nodes()
-                                        + " nodes; raise its spec.nodes"
+                                        + " nodes; " + catalog.remedies().moreNodes()
                                 : "waiting for StorageCluster " + clusterName + " to create the volume's own group "
                                         + id));
     }

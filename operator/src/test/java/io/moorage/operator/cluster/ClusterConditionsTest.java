@@ -15,6 +15,7 @@ import io.fabric8.kubernetes.api.model.apps.DeploymentBuilder;
 import io.moorage.crds.GroupStatusBuilder;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.NodeStatusBuilder;
+import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatus;
@@ -97,7 +98,8 @@ class ClusterConditionsTest {
                         node.freeBytes(100L).build(),
                         NodeStatusBuilder.builder().state("Unreachable").build()),
                 promisedBytes,
-                noRoomToHeal);
+                noRoomToHeal,
+                Remedies.ON_KUBERNETES);
         ClusterConditions.recordChanges(
                 events,
                 cluster,

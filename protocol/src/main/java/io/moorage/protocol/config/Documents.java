@@ -20,7 +20,9 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLParser;
 import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
@@ -92,25 +94,9 @@ public final class Documents {
      * @return a missing node if there is none
      */
     public static JsonNode readYaml(String text, String source) throws IOException {
-        try (JsonParser parser = YAML.createParser(text)) {
-            refuseAliases(text, source);
-            JsonNode found = MissingNode.getInstance();
-            while (parser.nextToken() != null) {
-                JsonLocation start = parser.currentTokenLocation();
-                JsonNode document = YAML.readTree(parser);
-                if (document.isNull()
-                        || (document.isTextual() && document.asText().isEmpty())) {
-                    continue;
-                }
-                if (!found.isMissingNode()) {
-                    throw new InvalidException(
-                            source + " has a second YAML document" + at(start)
-                                    + "; remove the line --- to join them, or keep only one",
-                            null);
-                }
-                found = document;
-            }
-            return found;
+        try {
+            List<JsonNode> documents = parseYaml(text, source, /* allowsSeveral= */ false);
+            return documents.isEmpty() ? MissingNode.getInstance() : documents.get(0);
         } catch (JsonProcessingException e) {
             throw new InvalidException(syntax(e, source, "YAML"), e);
         }
@@ -135,6 +121,48 @@ public final class Documents {
         } catch (JsonMappingException e) {
             throw new InvalidException(source + ": " + describe(e, "the document"), e);
         }
+    }
+
+    /** Reads all documents of a YAML text, except empty ones. Messages quote no line, because a manifest may be that of a Secret. */
+    public static List<JsonNode> readManifests(String text, String source) throws IOException {
+        try {
+            return parseYaml(text, source, /* allowsSeveral= */ true);
+        } catch (JsonProcessingException e) {
+            throw new InvalidException(
+                    source + " is not valid YAML, or repeats a key"
+                            + (e.getLocation() == null
+                                    ? ""
+                                    : ", near line " + e.getLocation().getLineNr()),
+                    null);
+        }
+    }
+
+    /** As {@link #readYaml(String, String)}, for the body of a request. */
+    public static JsonNode readYamlBody(byte[] body) throws IOException {
+        return readYaml(UserText.decode(body, "the body"), "the body");
+    }
+
+    private static List<JsonNode> parseYaml(String text, String source, boolean allowsSeveral) throws IOException {
+        refuseAliases(text, source);
+        List<JsonNode> documents = new ArrayList<>();
+        try (JsonParser parser = YAML.createParser(text)) {
+            while (parser.nextToken() != null) {
+                JsonLocation start = parser.currentTokenLocation();
+                JsonNode document = YAML.readTree(parser);
+                if (document.isNull()
+                        || (document.isTextual() && document.asText().isEmpty())) {
+                    continue;
+                }
+                if (!allowsSeveral && !documents.isEmpty()) {
+                    throw new InvalidException(
+                            source + " has a second YAML document" + at(start)
+                                    + "; remove the line --- to join them, or keep only one",
+                            null);
+                }
+                documents.add(document);
+            }
+        }
+        return documents;
     }
 
     /** Jackson would take the name of an alias for its value. */

@@ -360,7 +360,8 @@ final class ApiCall<T> {
     private void pause(ApiException failure, Duration elapsed, long silentMs) {
         if (isInDoubt && !request.idempotent()) {
             String message = String.valueOf(failure.getMessage());
-            boolean hasAdvice = message.contains("before you repeat it");
+            // A server that reports the doubt also gives the advice.
+            boolean hasAdvice = failure.isFromMoorage() && failure.mayHaveTakenEffect();
             throw failure.with(
                     hasAdvice ? message : message + "; the request may have taken effect: check before you repeat it",
                     true);

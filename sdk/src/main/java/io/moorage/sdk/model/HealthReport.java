@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param ruleWarnings grants and rules that match nothing; only for administrators
  * @param freeing how much deleted data is still on the disks; "" if there is next to none
  * @param checks the progress of each running {@code fsck}
+ * @param kubernetesUnreachable whether the API server that answers lacks its connection to the Kubernetes API
  */
 @NullMarked
 public record HealthReport(
@@ -26,7 +27,36 @@ public record HealthReport(
         List<VolumeInfo> volumes,
         List<NodeStatus> nodes,
         String freeing,
-        List<String> checks) {
+        List<String> checks,
+        boolean kubernetesUnreachable) {
+
+    /** For an API server that reaches Kubernetes. */
+    public HealthReport(
+            String status,
+            String reason,
+            String rebalancing,
+            String healing,
+            String spaceWarning,
+            Map<String, String> publicVolumes,
+            List<String> ruleWarnings,
+            List<VolumeInfo> volumes,
+            List<NodeStatus> nodes,
+            String freeing,
+            List<String> checks) {
+        this(
+                status,
+                reason,
+                rebalancing,
+                healing,
+                spaceWarning,
+                publicVolumes,
+                ruleWarnings,
+                volumes,
+                nodes,
+                freeing,
+                checks,
+                false);
+    }
     /** For a cluster that neither frees nor checks anything. */
     public HealthReport(
             String status,

@@ -210,7 +210,12 @@ public record VolumeInfo(
     }
 
     /** The phase is Pending, Ready, Degraded, Unavailable, Deleting or Deleted. */
-    public record Status(String phase, String reason, List<Replica> replicas) {}
+    public record Status(String phase, String reason, List<Replica> replicas, boolean mayHaveUnreadableFiles) {
+        /** For a volume that reports no loss. */
+        public Status(String phase, String reason, List<Replica> replicas) {
+            this(phase, reason, replicas, false);
+        }
+    }
 
     /** A replica of the volume's home group. The numbers are -1 if they are not known. */
     public record Replica(String node, String nodeId, String role, long lag, long missingExtents, String state) {}

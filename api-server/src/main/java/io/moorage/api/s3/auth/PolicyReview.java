@@ -29,7 +29,11 @@ public final class PolicyReview {
     private record Finding(String message, boolean isFatal) {}
 
     /** The values that requests can have for a condition key. */
-    private record Values(Pattern pattern, String description) {
+    private record Values(Pattern pattern, String description, boolean isLowerCase) {
+        Values(Pattern pattern, String description) {
+            this(pattern, description, false);
+        }
+
         static Values oneOf(String... values) {
             return new Values(Pattern.compile(String.join("|", values)), "one of " + String.join(", ", values));
         }
@@ -39,7 +43,7 @@ public final class PolicyReview {
     private static final String NAME = "[a-z0-9][-.a-z0-9]*";
 
     private static final Values USER =
-            new Values(Pattern.compile(NAME + "(," + NAME + ")*+"), "a user's name, in lower case");
+            new Values(Pattern.compile(NAME + "(," + NAME + ")*+"), "a user's name, in lower case", true);
     private static final String USER_ARN = "arn:aws:iam::" + Owner.ACCOUNT + ":user/";
 
     private static final Map<String, Values> VALUES = Map.ofEntries(
@@ -49,7 +53,8 @@ public final class PolicyReview {
                     "aws:principalarn",
                     new Values(
                             Pattern.compile(USER_ARN + USER.pattern()),
-                            USER_ARN + "NAME, with the name in lower case")),
+                            USER_ARN + "NAME, with the name in lower case",
+                            true)),
             Map.entry("aws:principaltype", Values.oneOf("User", "Anonymous")),
             Map.entry("aws:principalaccount", Values.oneOf(Owner.ACCOUNT, "anonymous")),
             Map.entry("aws:resourceaccount", Values.oneOf(Owner.ACCOUNT)),
@@ -269,7 +274,7 @@ public final class PolicyReview {
             return Optional.empty();
         }
         boolean isPossible = isPattern
-                ? !values.description().endsWith("lower case") || value.equals(value.toLowerCase(Locale.ROOT))
+                ? !values.isLowerCase() || value.equals(value.toLowerCase(Locale.ROOT))
                 : values.pattern().matcher(value).matches();
         return isPossible
                 ? Optional.empty()

@@ -6,6 +6,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
 import io.moorage.operator.common.ReplicaLimit;
@@ -120,7 +121,8 @@ final class GroupCreation {
         int candidates = candidates().size();
         return candidates < desired.replicas()
                 ? Optional.of("a group of " + desired.replicas() + " replicas needs as many storage nodes that accept"
-                        + " replicas, and " + candidates + " do; raise spec.nodes or end spec.maintenance")
+                        + " replicas, and " + candidates + " of the cluster do; "
+                        + new Remedies(snapshot.isOneProcess()).moreNodes() + " or end spec.maintenance")
                 : Optional.empty();
     }
 
