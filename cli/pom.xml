@@ -11,6 +11,7 @@
 
   <properties>
     <test.slow>
+      **/OptionPairsTest.java,
       **/DamagedFilesTest.java, **/LauncherScriptTest.java, **/LocalClusterTest.java, **/kubelet/*Test.java, **/process/*Test.java
     </test.slow>
   </properties>

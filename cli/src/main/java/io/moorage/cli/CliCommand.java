@@ -7,6 +7,14 @@ import picocli.CommandLine.Spec;
 
 /** Base of all commands. */
 public abstract class CliCommand implements Callable<Integer> {
+    /** Commands that would change the local cluster although --api names another one. */
+    private static final String LOCAL_ONLY = "moorage (up|down|node stop|node start|backup create|restore)";
+
+    /** Commands whose work the cluster carries out, so that Ctrl-C does not end it. */
+    private static final String CHANGES_BY_REQUEST =
+            ".* (create|clone|set|rm|mv|cp|mkdir|put|cas|del|txn|restore|recover|encrypt|rotate-key"
+                    + "|add|remove|transfer|cordon|uncordon|drain)";
+
     /** Set before the command runs. */
     protected Session session;
 
@@ -15,6 +23,15 @@ public abstract class CliCommand implements Callable<Integer> {
 
     @Override
     public final Integer call() throws Exception {
+        RepeatedOptions.check(spec.root().commandLine().getParseResult());
+        String name = spec.qualifiedName();
+        if (name.matches(LOCAL_ONLY)) {
+            session.checkIsLocal(name);
+        }
+        if (name.matches(CHANGES_BY_REQUEST)) {
+            session.interruption()
+                    .leaves(() -> "if the cluster has already accepted a change, that change stays or continues there");
+        }
         return run().number();
     }
 

@@ -45,6 +45,7 @@ public final class CommandWarmup {
         commands.run("volume", "ls");
         commands.run("put", "-r", tree + "/.", VOLUME + ":");
         commands.run("get", "-r", VOLUME + ":", directory.resolve("fetched").toString());
+        commands.run("sync", tree.toString(), VOLUME + ":");
         commands.run("ls", "-l", VOLUME + ":");
         commands.run("stat", VOLUME + ":file-0", "--json");
         commands.run("cat", VOLUME + ":file-1");

@@ -48,7 +48,7 @@ public record Console(InputStream in, PrintStream out, PrintStream err, boolean 
         PrintStream out = new PrintStream(
                 new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), BUFFER), false, charset);
         return new Console(
-                System.in,
+                new StandardInput(System.in),
                 out,
                 System.err,
                 Boolean.getBoolean("moorage.terminal"),

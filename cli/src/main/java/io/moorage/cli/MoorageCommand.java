@@ -14,6 +14,7 @@ import io.moorage.cli.commands.JobsCommand;
 import io.moorage.cli.commands.KvCommands;
 import io.moorage.cli.commands.LogsCommand;
 import io.moorage.cli.commands.MembersCommand;
+import io.moorage.cli.commands.MkdirCommand;
 import io.moorage.cli.commands.MountCommand;
 import io.moorage.cli.commands.NodeCommands;
 import io.moorage.cli.commands.PutCommand;
@@ -22,8 +23,10 @@ import io.moorage.cli.commands.RecoverCommand;
 import io.moorage.cli.commands.RestoreCommand;
 import io.moorage.cli.commands.ServeCommand;
 import io.moorage.cli.commands.ServerCommand;
+import io.moorage.cli.commands.ShareCommand;
 import io.moorage.cli.commands.SnapshotCommands;
 import io.moorage.cli.commands.StatusCommand;
+import io.moorage.cli.commands.SyncCommand;
 import io.moorage.cli.commands.UnmountCommand;
 import io.moorage.cli.commands.UpCommand;
 import io.moorage.cli.commands.UserCommands;
@@ -101,6 +104,9 @@ public final class MoorageCommand extends CliCommand {
             ChangeCommands.Rm.class,
             ChangeCommands.Mv.class,
             ChangeCommands.Cp.class,
+            SyncCommand.class,
+            MkdirCommand.class,
+            ShareCommand.class,
             BrowseCommands.Stat.class,
             BrowseCommands.Du.class,
             DiffCommand.class,
@@ -125,7 +131,9 @@ public final class MoorageCommand extends CliCommand {
         // picocli would search all jars for Groovy, and load converters of types that no option has.
         System.setProperty("picocli.disable.closures", "true");
         System.setProperty("picocli.converters.excludes", "java\\.(sql|time)\\..*");
-        int exitCode = run(Console.ofProcess(), System.getenv(), arguments);
+        Session session = new Session(Console.ofProcess(), System.getenv());
+        session.interruption().reportAtExit(session::warn);
+        int exitCode = run(session, arguments);
         endHttpClients();
         System.exit(exitCode);
     }
@@ -141,12 +149,17 @@ public final class MoorageCommand extends CliCommand {
 
     /** Runs one command. @return its exit code */
     public static int run(Console console, Map<String, String> environment, String... arguments) {
-        Session session = new Session(console, environment);
+        return run(new Session(console, environment), arguments);
+    }
+
+    private static int run(Session session, String... arguments) {
+        Console console = session.console();
         try {
             return ServeCommand.hasNoOptions(arguments)
                     ? serve(session, arguments)
                     : commandLine(session, arguments).execute(arguments);
         } finally {
+            session.interruption().leaves(() -> "");
             console.out().flush();
             console.err().flush();
         }
@@ -184,6 +197,7 @@ public final class MoorageCommand extends CliCommand {
     static CommandLine commandLine(Session session, String... arguments) {
         CommandLine commands = new CommandLine(new MoorageCommand(session), new CommandFactory(session));
         commandsFor(arguments).forEach(commands::addSubcommand);
+        commands.setExpandAtFiles(false);
         commands.registerConverter(Duration.class, Units::parseDuration);
         commands.registerConverter(Path.class, UserText::path);
         commands.registerConverter(Long.class, text -> Units.parseWhole(text, Long.MAX_VALUE));

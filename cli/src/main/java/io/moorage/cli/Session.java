@@ -41,6 +41,7 @@ public final class Session {
 
     private final Console console;
     private final Map<String, String> environment;
+    private final Interruption interruption = new Interruption();
     private SupervisorCheck supervisorCheck;
 
     @Option(
@@ -87,6 +88,23 @@ public final class Session {
 
     public Console console() {
         return console;
+    }
+
+    public Interruption interruption() {
+        return interruption;
+    }
+
+    /** Refuses --api, unless it names the local cluster. */
+    void checkIsLocal(String command) throws IOException {
+        if (api != null
+                && !api.isEmpty()
+                && LocalCluster.find(dataDirectory())
+                        .filter(local ->
+                                local.apiUrl().equals(Endpoint.of(api).url().replace("//localhost:", "//127.0.0.1:")))
+                        .isEmpty()) {
+            throw Failure.usage("`" + command + "` works on the cluster in a directory of this machine, not on " + api
+                    + "; omit --api");
+        }
     }
 
     boolean debug() {

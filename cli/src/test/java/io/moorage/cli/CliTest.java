@@ -143,7 +143,7 @@ class CliTest {
                 bad("does not name an earlier state", "snapshot", "restore", "v:a"),
                 bad("does not name a snapshot", "snapshot", "rm", "v@s:a"),
                 bad("v: is the whole content of volume v; add -f to remove it", "rm", "-r", "v:"),
-                bad("source and target are in different volumes; use `moorage get -r v:a", "mv", "v:a", "w:a"),
+                bad("source and target are in different volumes; use `moorage cp -r v:a", "mv", "v:a", "w:a"),
                 bad("standard input has no name", "put", "-", "v:"),
                 bad(". is a directory; add -r to store everything in it", "put", "pom.xml", ".", "v:"),
                 bad("'fish' is not supported; choose bash or zsh", "completion", "fish"),

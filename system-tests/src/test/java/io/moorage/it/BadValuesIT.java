@@ -92,6 +92,9 @@ class BadValuesIT {
         if (label.startsWith("URL")) {
             return Stream.of("", "s3://" + NONSENSE, "s3:", "ftp://" + NONSENSE, "file://" + NONSENSE);
         }
+        if (label.startsWith("DIR|")) {
+            return Stream.of("", local("file"), local("file/below"), NONSENSE + ":", "changed:../a");
+        }
         if (Set.of("FILE", "TARGET", "DIR").contains(label)) {
             return Stream.of(local("absent/" + NONSENSE), local("file/below"), local(""));
         }
@@ -138,6 +141,7 @@ class BadValuesIT {
             case "URL" -> local("My Disk 100%");
             case "FILE" -> local("file");
             case "TARGET" -> local("fetched-" + answers.size());
+            case "DIR" -> "photos:";
             case "NODE" -> "node-0";
             case "USER" -> "admin";
             case "ACTION" -> "read";

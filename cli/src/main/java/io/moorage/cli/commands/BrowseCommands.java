@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.Session;
 import io.moorage.cli.Table;
 import io.moorage.cli.Units;
 import io.moorage.cli.files.RemoteFiles;
@@ -44,11 +45,13 @@ public final class BrowseCommands {
     }
 
     /** Visits a file, or everything in a directory. @throws Failure if there is neither */
-    private static void visit(RemoteFiles files, RemotePath path, boolean recursive, RemoteFiles.Visitor visitor)
+    private static void visit(
+            Session session, RemoteFiles files, RemotePath path, boolean recursive, RemoteFiles.Visitor visitor)
             throws IOException {
         Optional<FileInfo> file = path.isDirectory() ? Optional.empty() : files.find(path);
         if (file.isPresent()) {
             visitor.visit(file.get());
+            files.warnIfAlsoDirectory(path, session::warn);
             return;
         }
         boolean[] found = {false};
@@ -91,6 +94,7 @@ public final class BrowseCommands {
                 try (JsonGenerator json = session.jsonStream()) {
                     json.writeStartArray();
                     visit(
+                            session,
                             files,
                             path,
                             recursive,
@@ -101,7 +105,7 @@ public final class BrowseCommands {
                 session.print("");
             } else {
                 int prefixLength = recursive ? 0 : path.directory().key().length();
-                visit(files, path, recursive, entry -> {
+                visit(session, files, path, recursive, entry -> {
                     String key = entry.key();
                     print(entry, key.length() > prefixLength ? key.substring(prefixLength) : key);
                 });
@@ -192,7 +196,7 @@ public final class BrowseCommands {
             RemotePath path = RemotePath.parseVolumeOrPath(place, session);
             long[] bytes = {0};
             long[] files = {0};
-            visit(new RemoteFiles(session.client()), path, true, entry -> {
+            visit(session, new RemoteFiles(session.client()), path, true, entry -> {
                 bytes[0] += entry.size();
                 files[0] += entry.isDirectory() ? 0 : 1;
             });

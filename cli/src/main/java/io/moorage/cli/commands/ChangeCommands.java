@@ -3,20 +3,31 @@ package io.moorage.cli.commands;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.Units;
+import io.moorage.cli.files.RemoteCopy;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
+import io.moorage.cli.files.TargetChecks;
+import io.moorage.cli.files.TransferRun;
+import io.moorage.cli.files.TreeRemoval;
+import io.moorage.cli.files.TreeSync;
+import io.moorage.cli.files.VolumeSide;
 import io.moorage.sdk.FilesClient;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.FileListing;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.LongSupplier;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Commands that change files inside a volume: rm, mv, cp. */
+/** Commands that change files in volumes: rm, mv, cp. */
 public final class ChangeCommands {
     private ChangeCommands() {}
 
@@ -36,20 +47,105 @@ public final class ChangeCommands {
                 description = "ignore names that do not exist; allow to empty a whole volume")
         private boolean force;
 
+        @Mixin
+        private SelectionOptions selection;
+
         @Override
         protected ExitCode run() throws IOException {
             List<RemotePath> paths = places.stream().map(RemotePath::parse).toList();
             // Before anything is removed.
             paths.forEach(this::check);
+            TransferRun.Choices choices = selection.choices(recursive);
             MoorageApi api = session.client();
+            boolean isSelective = choices.isDryRun() || !choices.excludes().isEmpty();
+            boolean checksFirst = isSelective || paths.size() > 1;
+            if (checksFirst) {
+                paths.forEach(path -> checkExists(new RemoteFiles(api), path));
+            }
+            if (isSelective) {
+                return removeSelected(paths, choices);
+            }
             long removed = 0;
             for (RemotePath path : paths) {
+                session.interruption()
+                        .leaves(() -> path + " may be removed" + (recursive ? ", wholly or in part" : "")
+                                + (paths.size() > 1
+                                        ? ". The names before it are removed, and those after it are unchanged"
+                                        : ""));
                 removed += remove(api, path);
             }
-            if (session.json()) {
-                session.printJson(Map.of("removed", removed));
+            if (removed == 0 && !checksFirst) {
+                explainMissing(new RemoteFiles(api), paths.get(0));
             }
+            printRemoved(removed);
             return ExitCode.DONE;
+        }
+
+        private void printRemoved(long count) {
+            if (session.json()) {
+                session.printJson(Map.of("removed", count));
+            }
+        }
+
+        private void checkExists(RemoteFiles remote, RemotePath path) {
+            if (TargetChecks.holds(() -> remote.find(path).isEmpty() && !(recursive && remote.isDirectory(path)))) {
+                explainMissing(remote, path);
+            }
+        }
+
+        private void explainMissing(RemoteFiles remote, RemotePath path) {
+            if (!recursive && TargetChecks.holds(() -> remote.isDirectory(path))) {
+                throw isDirectory(path);
+            }
+            if (!force) {
+                throw RemoteFiles.notFound(path);
+            }
+        }
+
+        private ExitCode removeSelected(List<RemotePath> paths, TransferRun.Choices choices) throws IOException {
+            try (TransferRun run = new TransferRun(session, "rm", "removed", choices)) {
+                session.interruption()
+                        .leaves(() -> "removed "
+                                + (choices.isDryRun()
+                                        ? "nothing"
+                                        : "at least "
+                                                + Units.count(run.transfers().deleted(), "entry", "entries")));
+                for (RemotePath path : paths) {
+                    if (!path.isDirectory()
+                            && !choices.excludes().covers(path.name())
+                            && !isExcluded(path, paths, choices)) {
+                        removeFile(run, path);
+                    }
+                    if (recursive && path.mayBeDirectory()) {
+                        TreeRemoval.remove(
+                                run, new VolumeSide(run, path), below -> isExcluded(path.child(below), paths, choices));
+                    }
+                }
+                if (choices.isDryRun()) {
+                    return run.finish(Map.of("removed", 0));
+                }
+                printRemoved(run.transfers().deleted());
+                return run.transfers().exitCode();
+            }
+        }
+
+        /** Where the named directories contain each other, an entry stays if it is excluded in any of them. */
+        private static boolean isExcluded(RemotePath entry, List<RemotePath> tops, TransferRun.Choices choices) {
+            return tops.stream()
+                    .map(RemotePath::directory)
+                    .anyMatch(top -> top.volume().equals(entry.volume())
+                            && entry.key().startsWith(top.key())
+                            && choices.excludes()
+                                    .covers(entry.key().substring(top.key().length())));
+        }
+
+        private static void removeFile(TransferRun run, RemotePath path) {
+            FilesClient files = path.files(run.api());
+            if (run.choices().isDryRun()) {
+                files.find(path.key()).ifPresent(file -> run.addPlanned("delete", path));
+            } else if (files.delete(path.key())) {
+                run.transfers().addDeleted();
+            }
         }
 
         private void check(RemotePath path) {
@@ -75,107 +171,141 @@ public final class ChangeCommands {
                         ? path.files(api).deleteAll()
                         : path.files(api).deleteTree(path.directory().key());
             }
-            if (removed == 0 && !force) {
-                boolean directory = !recursive && new RemoteFiles(api).isDirectory(path);
-                throw directory ? isDirectory(path) : RemoteFiles.notFound(path);
-            }
             return removed;
         }
     }
 
     @Command(name = "mv", description = "Moves or renames a file or directory inside a volume, in one atomic step.")
     public static final class Mv extends Operation {
-        Mv() {
-            super("move");
-        }
-
         @Override
-        boolean allowsDirectories() {
-            return true;
+        protected ExitCode run() throws IOException {
+            RemotePath source = RemotePath.parse(from);
+            RemotePath target = RemotePath.parse(to);
+            if (!source.volume().equals(target.volume())) {
+                throw Failure.usage("source and target are in different volumes; use `moorage cp -r " + source + " "
+                        + target + "` and then `moorage rm`");
+            }
+            MoorageApi api = session.client();
+            Ends ends = resolve(api, source, target, true);
+            return send(ends, () -> source.files(api).move(ends.source.key(), ends.target.key(), force));
         }
     }
 
     @Command(
             name = "cp",
-            description =
-                    "Copies a file, or a directory with -r, inside a volume, in one atomic step. The copy takes no"
-                            + " space for the content.")
+            description = {
+                "Copies a file, or a directory with -r, inside a volume or to another one.",
+                "",
+                "Inside a volume, the copy is one atomic step, and takes no space for the content. To another volume, or with --exclude, each file is a step of its own."
+            })
     public static final class Cp extends Operation {
         @Option(
                 names = {"-r", "--recursive"},
                 description = "copy directories with everything in them")
         private boolean recursive;
 
-        Cp() {
-            super("copy");
-        }
+        @Mixin
+        private SelectionOptions selection;
 
         @Override
-        boolean allowsDirectories() {
-            return recursive;
+        protected ExitCode run() throws IOException {
+            TransferRun.Choices choices = selection.choices(recursive);
+            RemotePath source = RemotePath.parseSource(from, session);
+            RemotePath target = RemotePath.parse(to);
+            MoorageApi api = session.client();
+            Ends ends = resolve(api, source, target, recursive);
+            boolean isAtomic = source.volume().equals(target.volume())
+                    && choices.excludes().isEmpty();
+            if (isAtomic && !choices.isDryRun()) {
+                return send(ends, () -> source.files(api).copy(ends.source.key(), ends.target.key(), force));
+            }
+            try (TransferRun run = new TransferRun(session, "cp", "copied", choices)) {
+                if (ends.source.isDirectory()) {
+                    copyTree(run, ends, isAtomic);
+                } else if (!choices.excludes().covers(source.name())) {
+                    copyFile(run, ends);
+                }
+                return run.finish(Map.of("entries", run.transfers().files()));
+            }
+        }
+
+        private void copyTree(TransferRun run, Ends ends, boolean isAtomic) throws IOException {
+            TargetChecks.checkApart(ends.source, ends.target);
+            if ((isAtomic || !force) && new TargetChecks(run.api(), run::warn).isInUse(ends.target)) {
+                throw Failure.of(
+                        ExitCode.CONFLICT,
+                        ends.target
+                                + " exists and is not empty; choose another name, or update it with `moorage sync`");
+            }
+            new TreeSync(run, new VolumeSide(run, ends.source), new VolumeSide(run, ends.target))
+                    .run(false, Optional.empty());
+        }
+
+        private void copyFile(TransferRun run, Ends ends) {
+            RemoteFiles remote = new RemoteFiles(run.api());
+            FileInfo file = remote.find(ends.source).orElseThrow(() -> RemoteFiles.notFound(ends.source));
+            if (!force && TargetChecks.holds(() -> remote.find(ends.target).isPresent())) {
+                throw Failure.of(ExitCode.CONFLICT, ends.describeTaken());
+            }
+            if (run.choices().isDryRun()) {
+                run.addPlanned("write", ends.target);
+            } else {
+                run.progress().expect(file.size());
+                new RemoteCopy(run, new VolumeSide(run, ends.target)).copy(ends.source, file, ends.target, force);
+            }
+        }
+    }
+
+    /** The full names of a source and its target. Directories are written as such. */
+    private record Ends(RemotePath source, RemotePath target) {
+        String describeTaken() {
+            return target + " exists; add -f to replace it";
         }
     }
 
     abstract static class Operation extends CliCommand {
-        private final String operation;
-
         @Parameters(index = "0", paramLabel = "VOLUME:FROM", description = "file or directory")
-        private String from;
+        String from;
 
         @Parameters(
                 index = "1",
                 paramLabel = "VOLUME:TO",
                 description = "the new name; or, if it ends in '/', the directory to put it into")
-        private String to;
+        String to;
 
         @Option(
                 names = {"-f", "--force"},
                 description = "replace an existing file")
-        private boolean force;
+        boolean force;
 
-        Operation(String operation) {
-            this.operation = operation;
-        }
-
-        abstract boolean allowsDirectories();
-
-        @Override
-        protected ExitCode run() throws IOException {
-            RemotePath source =
-                    operation.equals("copy") ? RemotePath.parseSource(from, session) : RemotePath.parse(from);
-            RemotePath target = RemotePath.parse(to);
-            if (!source.volume().equals(target.volume())) {
-                throw Failure.usage("source and target are in different volumes; use `moorage get -r " + source
-                        + " DIR` and then `moorage put`");
-            }
-            if (source.isVolume()) {
+        final Ends resolve(MoorageApi api, RemotePath source, RemotePath typed, boolean allowsDirectories) {
+            if (source.isVolume() && source.volume().equals(typed.volume())) {
                 throw Failure.usage(source + " is a whole volume; name a file or directory in it");
             }
-            MoorageApi api = session.client();
-            if (target.isDirectory()) {
-                target = target.child(source.name());
+            RemotePath target = typed.isDirectory() && !source.isVolume() ? typed.child(source.name()) : typed;
+            RemoteFiles remote = new RemoteFiles(api);
+            boolean isDirectory = remote.requireDirectoryOrFile(source);
+            if (isDirectory && !allowsDirectories) {
+                throw Failure.usage(source + " is a directory; add -r to copy it with everything in it");
             }
-            if (new RemoteFiles(api).requireDirectoryOrFile(source)) {
-                if (!allowsDirectories()) {
-                    throw Failure.usage(source + " is a directory; add -r to copy it with everything in it");
-                }
-                source = source.directory();
-                target = target.directory();
+            if (!isDirectory && allowsDirectories) {
+                remote.warnIfAlsoDirectory(source, session::warn);
             }
-            FileListing.Transferred answer = new FileListing.Transferred(send(source.files(api), source, target));
-            if (session.json()) {
-                session.printJson(answer);
-            }
-            return ExitCode.DONE;
+            Ends ends = isDirectory ? new Ends(source.directory(), target.directory()) : new Ends(source, target);
+            TargetChecks.checkName(ends.target);
+            new TargetChecks(api, session::warn).checkNamesake(ends.target);
+            return ends;
         }
 
-        private long send(FilesClient files, RemotePath source, RemotePath target) {
+        final ExitCode send(Ends ends, LongSupplier request) {
             try {
-                return operation.equals("copy")
-                        ? files.copy(source.key(), target.key(), force)
-                        : files.move(source.key(), target.key(), force);
+                FileListing.Transferred answer = new FileListing.Transferred(request.getAsLong());
+                if (session.json()) {
+                    session.printJson(answer);
+                }
+                return ExitCode.DONE;
             } catch (ApiException.ConditionFailed e) {
-                throw e.withMessage(target + " exists; add -f to replace it");
+                throw e.withMessage(ends.describeTaken());
             }
         }
     }

@@ -3,20 +3,20 @@ package io.moorage.cli.commands;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.Session;
 import io.moorage.cli.files.Download;
 import io.moorage.cli.files.LocalOwners;
 import io.moorage.cli.files.Progress;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
-import io.moorage.cli.files.Transfers;
+import io.moorage.cli.files.TransferRun;
 import io.moorage.sdk.LocalFiles;
-import io.moorage.sdk.MoorageApi;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -46,59 +46,71 @@ public final class GetCommand extends CliCommand {
     private String target;
 
     @Mixin
-    private PutCommand.TransferOptions options;
+    private TransferOptions.OfPutAndGet options;
 
     @Override
     protected ExitCode run() throws IOException {
         RemotePath from = RemotePath.parseSource(source, session);
-        options.check();
+        TransferRun.Choices choices = options.choices(options.recursive);
         if (target.startsWith("s3://")) {
-            throw Failure.usage("'" + target + "' is not a local path; to copy within a volume, use `moorage cp`");
+            throw Failure.usage("'" + target + "' is not a local path; to copy to a volume, use `moorage cp`");
         }
-        MoorageApi api = session.client();
         if (target.equals("-") || target.equals("/dev/stdout")) {
-            Download download = new Download(api, new Progress(session.console(), "get", false), options.verify);
-            download.toStream(from, download.find(from), session.console().bytes());
+            options.checkForStream("standard output");
+            if (choices.isDryRun() || !choices.excludes().isEmpty()) {
+                throw Failure.usage("standard output gets one whole file; omit --dry-run and --exclude");
+            }
+            print(session, List.of(from), choices.verifies());
             return ExitCode.DONE;
         }
         boolean intoTarget = target.endsWith("/") || target.equals(".") || target.equals("..") || target.endsWith("/.");
         Path to = Path.of(target);
-        try (Progress progress = new Progress(session.console(), "get", !session.json());
-                Transfers transfers =
-                        new Transfers(options.jobs, line -> progress.printBetween(() -> session.warn(line)))) {
-            Download download = new Download(api, progress, options.verify);
-            LocalOwners owners = new LocalOwners(transfers, options.carriesOwners());
-            if (options.recursive && new RemoteFiles(api).requireDirectoryOrFile(from)) {
+        try (TransferRun run = new TransferRun(session, "get", "fetched", choices)) {
+            Download download = new Download(run.api(), run.progress(), choices.verifies());
+            LocalOwners owners = new LocalOwners(run.transfers(), choices.carriesOwners());
+            RemoteFiles remote = new RemoteFiles(run.api());
+            if (options.recursive && remote.requireDirectoryOrFile(from)) {
                 download.toDirectory(
-                        from,
-                        intoTarget ? Download.inDirectory(to, from) : to,
-                        transfers,
-                        owners,
-                        options.skipExisting);
-            } else {
-                RemoteFiles.Entry entry = download.find(from);
-                progress.expect(entry.size());
-                if (intoTarget || Files.isDirectory(to)) {
-                    download.toFile(from, entry, Download.inDirectory(to, from), owners);
-                } else if (LocalFiles.isStream(to)) {
-                    try (OutputStream out = LocalFiles.openStream(to)) {
-                        download.toStream(from, entry, out);
-                    }
-                } else {
-                    download.toFile(from, entry, to, owners);
+                        from, intoTarget ? Download.inDirectory(to, from) : to, run, owners, options.skipExisting);
+            } else if (!choices.excludes().covers(from.name())) {
+                if (options.recursive) {
+                    remote.warnIfAlsoDirectory(from, run::warn);
                 }
-                transfers.addDone(entry.size());
+                getFile(run, download, owners, from, intoTarget || Files.isDirectory(to));
             }
-            Duration elapsed = progress.elapsed();
-            // Clears the progress line.
-            progress.close();
-            transfers.warnOfNotCarried();
-            if (session.json()) {
-                session.printJson(transfers.json(elapsed));
-            } else {
-                session.info(transfers.summary("fetched", elapsed));
+            return run.finish(Map.of());
+        }
+    }
+
+    private void getFile(TransferRun run, Download download, LocalOwners owners, RemotePath from, boolean intoTarget)
+            throws IOException {
+        RemoteFiles.Entry entry = download.find(from);
+        Path to = intoTarget ? Download.inDirectory(Path.of(target), from) : Path.of(target);
+        if (options.skipExisting && download.isFetched(to, entry)) {
+            run.transfers().addSkipped();
+            return;
+        }
+        if (run.choices().isDryRun()) {
+            run.addPlanned("write", to);
+            return;
+        }
+        run.progress().expect(entry.size());
+        if (!intoTarget && LocalFiles.isStream(to)) {
+            session.interruption().leaves(() -> to + " may have received only a part of " + from);
+            try (OutputStream out = LocalFiles.openStream(to)) {
+                download.toStream(from, entry, out);
             }
-            return transfers.exitCode();
+        } else {
+            download.toFile(from, entry, to, owners);
+        }
+        run.transfers().addDone(entry.size());
+    }
+
+    private static void print(Session session, List<RemotePath> paths, boolean verify) throws IOException {
+        session.interruption().leaves(() -> "the output is incomplete");
+        Download download = new Download(session.client(), new Progress(session.console(), "get", false), verify);
+        for (RemotePath path : paths) {
+            download.toStream(path, download.find(path), session.console().bytes());
         }
     }
 
@@ -109,11 +121,12 @@ public final class GetCommand extends CliCommand {
 
         @Override
         protected ExitCode run() throws IOException {
-            Download download = new Download(session.client(), new Progress(session.console(), "cat", false), true);
-            for (String source : sources) {
-                RemotePath path = RemotePath.parseSource(source, session);
-                download.toStream(path, download.find(path), session.console().bytes());
-            }
+            print(
+                    session,
+                    sources.stream()
+                            .map(source -> RemotePath.parseSource(source, session))
+                            .toList(),
+                    true);
             return ExitCode.DONE;
         }
     }

@@ -78,7 +78,9 @@ public final class KvCommands extends CliCommand.Group {
         if (!argument.equals("-")) {
             return argument.getBytes(StandardCharsets.UTF_8);
         }
+        session.interruption().leaves(() -> "nothing was stored");
         byte[] bytes = session.console().in().readNBytes(StoreLimits.MAX_VALUE_BYTES + 1);
+        session.interruption().leaves(() -> "the key has its former value or the whole new one");
         if (bytes.length > StoreLimits.MAX_VALUE_BYTES) {
             throw Failure.usage(
                     "the value has more than " + StoreLimits.MAX_VALUE_BYTES + " bytes; store it with `moorage put`");

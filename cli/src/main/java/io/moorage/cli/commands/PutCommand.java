@@ -5,20 +5,21 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.FileUpload;
 import io.moorage.cli.files.OwnershipUpload;
-import io.moorage.cli.files.Progress;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.StreamUpload;
-import io.moorage.cli.files.Transfers;
+import io.moorage.cli.files.TargetChecks;
+import io.moorage.cli.files.TransferRun;
 import io.moorage.cli.files.TreeUpload;
-import io.moorage.sdk.MoorageApi;
+import io.moorage.cli.files.UploadSources;
 import io.moorage.sdk.model.FileInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -38,53 +39,6 @@ import picocli.CommandLine.Parameters;
             "  tar c . | moorage put - backups:home.tar"
         })
 public final class PutCommand extends CliCommand {
-    /** Options of put and get. */
-    static final class TransferOptions {
-        private static final int MAX_JOBS = 64;
-
-        @Option(
-                names = {"-r", "--recursive"},
-                description = "transfer directories with everything in them")
-        boolean recursive;
-
-        @Option(
-                names = "--jobs",
-                paramLabel = "N",
-                defaultValue = "4",
-                description = "number of files, or batches of small ones, to transfer at a time: 1 to 64, of which"
-                        + " at most 8 are batches (default: ${DEFAULT-VALUE})")
-        int jobs;
-
-        @Option(
-                names = "--skip-existing",
-                description = "skip files that the target has with the same size, time and SHA-256; resumes an"
-                        + " interrupted transfer")
-        boolean skipExisting;
-
-        @Option(
-                names = "--verify",
-                negatable = true,
-                defaultValue = "true",
-                fallbackValue = "true",
-                description = "compare the SHA-256 of each file, or do not (default: compare)")
-        boolean verify = true;
-
-        @Option(
-                names = "--no-owners",
-                description = "with -r, leave out the owners and extended attributes, which mountable volumes store")
-        boolean noOwners;
-
-        boolean carriesOwners() {
-            return recursive && !noOwners;
-        }
-
-        void check() {
-            if (jobs < 1 || jobs > MAX_JOBS) {
-                throw Failure.usage("--jobs is " + jobs + "; it must be 1 to " + MAX_JOBS);
-            }
-        }
-    }
-
     @Parameters(
             arity = "2..*",
             paramLabel = "SOURCE... VOLUME:PATH",
@@ -93,7 +47,7 @@ public final class PutCommand extends CliCommand {
     private List<String> arguments;
 
     @Mixin
-    private TransferOptions options;
+    private TransferOptions.OfPutAndGet options;
 
     @Option(
             names = "--follow-links",
@@ -110,32 +64,55 @@ public final class PutCommand extends CliCommand {
         if (several && !target.isDirectory()) {
             throw Failure.usage("several sources need a directory as the target; write " + target + "/");
         }
-        options.check();
+        TransferRun.Choices choices = options.choices(options.recursive);
         // Before anything is stored.
         for (String source : sources) {
             checkSource(source, target);
         }
-        MoorageApi api = session.client();
-        FileInfo entry = null;
-        try (Progress progress = new Progress(session.console(), "put", !session.json());
-                Transfers transfers =
-                        new Transfers(options.jobs, line -> progress.printBetween(() -> session.warn(line)))) {
-            OwnershipUpload owners = new OwnershipUpload(api, transfers, target.volume(), options.carriesOwners());
-            for (String source : sources) {
-                entry = put(api, progress, transfers, owners, source, target).orElse(null);
+        if (sources.contains("-")) {
+            return putStandardInput(target, choices);
+        }
+        UploadSources collected = new UploadSources(target, choices.excludes());
+        sources.forEach(collected::add);
+        List<UploadSources.Placed> placed = collected.checked();
+        try (TransferRun run = new TransferRun(session, "put", "stored", choices)) {
+            Stream.concat(
+                            Stream.of(target).filter(RemotePath::isDirectory),
+                            placed.stream().map(UploadSources.Placed::target))
+                    .distinct()
+                    .forEach(new TargetChecks(run.api(), run::warn)::checkNamesake);
+            OwnershipUpload owners =
+                    new OwnershipUpload(run.api(), run.transfers(), target.volume(), choices.carriesOwners());
+            FileUpload upload =
+                    new FileUpload(run.api(), run.progress(), choices.verifies(), options.skipExisting, owners);
+            FileInfo entry = null;
+            for (UploadSources.Placed each : placed) {
+                entry = put(run, upload, each.source(), each.target()).orElse(null);
             }
-            Duration elapsed = progress.elapsed();
-            // Clears the progress line.
-            progress.close();
-            transfers.warnOfNotCarried();
-            if (session.json()) {
-                Map<String, Object> json = transfers.json(elapsed);
-                json.put("entry", several ? null : entry);
-                session.printJson(json);
-            } else {
-                session.info(transfers.summary("stored", elapsed));
+            return run.finish(Collections.singletonMap("entry", several ? null : entry));
+        }
+    }
+
+    private ExitCode putStandardInput(RemotePath target, TransferRun.Choices choices) throws IOException {
+        options.checkForStream("standard input");
+        if (!choices.excludes().isEmpty()) {
+            throw Failure.usage("--exclude selects no part of standard input; omit it");
+        }
+        TargetChecks.checkName(target);
+        try (TransferRun run = new TransferRun(session, "put", "stored", choices)) {
+            StreamUpload upload = new StreamUpload(run.api(), run.progress(), choices.verifies());
+            session.interruption().leaves(() -> {
+                run.progress().close();
+                return upload.describeLeft(target);
+            });
+            new TargetChecks(run.api(), run::warn).checkNamesake(target);
+            if (choices.isDryRun()) {
+                run.addPlanned("write", target);
+                return run.finish(Map.of());
             }
-            return transfers.exitCode();
+            FileInfo entry = upload.put(session.console().in(), target);
+            run.transfers().addDone(entry.size());
+            return run.finish(Map.of("entry", entry));
         }
     }
 
@@ -159,6 +136,9 @@ public final class PutCommand extends CliCommand {
             }
             return;
         }
+        if (source.isEmpty()) {
+            throw Failure.usage("a source is empty text; name a file, or write . for the working directory");
+        }
         Path path = Path.of(source);
         if (!Files.exists(path)) {
             throw Failure.of(ExitCode.NOT_FOUND, "there is no file " + source);
@@ -174,39 +154,21 @@ public final class PutCommand extends CliCommand {
     }
 
     /** @return the stored entry, if the source is a single file that was not skipped */
-    private Optional<FileInfo> put(
-            MoorageApi api,
-            Progress progress,
-            Transfers transfers,
-            OwnershipUpload owners,
-            String source,
-            RemotePath target)
+    private Optional<FileInfo> put(TransferRun run, FileUpload upload, Path source, RemotePath target)
             throws IOException {
-        if (source.equals("-")) {
-            FileInfo entry = new StreamUpload(api, progress, options.verify)
-                    .put(session.console().in(), target);
-            transfers.addDone(entry.size());
-            return Optional.of(entry);
-        }
-        FileUpload upload = new FileUpload(api, progress, options.verify, options.skipExisting, owners);
-        Path path = Path.of(source);
-        if (Files.isDirectory(path)) {
-            boolean contentsOnly = source.equals(".") || source.endsWith("/.");
-            RemotePath root = contentsOnly || !target.isDirectory() ? target : target.child(fileName(path));
-            new TreeUpload(api, upload, progress, transfers, followLinks).put(path, root);
+        if (target.isDirectory()) {
+            new TreeUpload(run, upload, source, target).put(followLinks);
             return Optional.empty();
         }
-        progress.expect(Files.size(path));
-        Optional<FileInfo> entry = upload.put(path, target.isDirectory() ? target.child(fileName(path)) : target);
-        entry.ifPresentOrElse(stored -> transfers.addDone(stored.size()), transfers::addSkipped);
-        return entry;
-    }
-
-    private static String fileName(Path path) {
-        Path name = path.toAbsolutePath().normalize().getFileName();
-        if (name == null) {
-            throw Failure.usage("'" + path + "' has no name; write the whole target");
+        if (run.choices().isDryRun()) {
+            if (!upload.skips(source, target)) {
+                run.addPlanned("write", target);
+            }
+            return Optional.empty();
         }
-        return name.toString();
+        run.progress().expect(Files.size(source));
+        Optional<FileInfo> entry = upload.put(source, target);
+        entry.ifPresentOrElse(stored -> run.transfers().addDone(stored.size()), run.transfers()::addSkipped);
+        return entry;
     }
 }

@@ -1,5 +1,6 @@
 package io.moorage.cli.files;
 
+import io.moorage.cli.files.SyncSide.ItemType;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.sdk.FilesClient;
@@ -35,14 +36,8 @@ final class BatchUpload {
     /** About what the JSON of a file has besides its content. */
     private static final int DESCRIPTION_BYTES = 350;
 
-    enum Kind {
-        FILE,
-        LINK,
-        DIRECTORY
-    }
-
     /** @param alone stores the item with a request of its own, and records the result */
-    record Item(Kind kind, Path source, RemotePath target, Transfers.Task alone) {}
+    record Item(ItemType kind, Path source, RemotePath target, Transfers.Task alone) {}
 
     /** @param unsent ownership that the volume does not take */
     private record Encoded(Item item, FileBatch.Item json, int jsonBytes, int size, Optional<Ownership> unsent) {}
@@ -116,7 +111,7 @@ final class BatchUpload {
     /** Returns empty if the item has its result already. */
     private Optional<Encoded> encodeOrFinish(Item item, SiblingLookup existing) {
         try {
-            if (item.kind == Kind.FILE
+            if (item.kind == ItemType.FILE
                     && upload.skipsExisting()
                     && upload.isStored(item.source, existing.find(item.target))) {
                 progress.expect(-Files.size(item.source));
@@ -146,13 +141,13 @@ final class BatchUpload {
     private Optional<Encoded> encode(Item item) throws IOException {
         byte[] content = new byte[0];
         Map<String, String> metadata;
-        if (item.kind == Kind.LINK) {
+        if (item.kind == ItemType.LINK) {
             content = LocalFile.linkTarget(item.source);
             metadata = LocalFile.linkMetadata(item.source);
         } else {
             LocalFile before = LocalFile.of(item.source);
             metadata = before.metadata();
-            if (item.kind == Kind.FILE) {
+            if (item.kind == ItemType.FILE) {
                 try (InputStream in = Files.newInputStream(item.source)) {
                     content = in.readNBytes(StoreLimits.MAX_INLINE_BYTES);
                 }
@@ -162,9 +157,9 @@ final class BatchUpload {
                 }
             }
         }
-        Optional<Ownership> ownership = owners.read(item.source, item.kind == Kind.LINK);
+        Optional<Ownership> ownership = owners.read(item.source, item.kind == ItemType.LINK);
         boolean isWanted = ownership.isPresent() && owners.isWanted();
-        boolean isFile = item.kind == Kind.FILE;
+        boolean isFile = item.kind == ItemType.FILE;
         FileBatch.Item json = new FileBatch.Item(
                 item.target.key(),
                 WithValue.base64(content),
@@ -202,11 +197,11 @@ final class BatchUpload {
 
     private void addStored(Encoded stored) {
         stored.unsent.ifPresent(ownership -> owners.addUnwanted(stored.item.source, ownership));
-        if (stored.item.kind == Kind.FILE) {
+        if (stored.item.kind == ItemType.FILE) {
             progress.moved(stored.size);
             progress.fileDone();
         }
-        if (stored.item.kind != Kind.DIRECTORY) {
+        if (stored.item.kind != ItemType.DIRECTORY) {
             transfers.addDone(stored.size);
         }
     }

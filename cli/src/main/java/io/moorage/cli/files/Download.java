@@ -17,12 +17,12 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Fetches files and directory trees. After a broken connection a download continues at the next byte, with the same
@@ -57,14 +57,27 @@ public final class Download {
     }
 
     /** Fetches everything in a directory, small files with its listing. Failures of single files are recorded in the {@link Transfers}. */
-    public void toDirectory(
-            RemotePath source, Path target, Transfers transfers, LocalOwners owners, boolean skipExisting)
+    public void toDirectory(RemotePath source, Path target, TransferRun run, LocalOwners owners, boolean skipExisting)
             throws IOException {
+        Transfers transfers = run.transfers();
+        int topLength = source.directory().key().length();
+        Excludes excludes = run.choices().excludes();
+        if (run.choices().isDryRun()) {
+            remote.forEach(
+                    source,
+                    true,
+                    json -> plan(
+                            RemoteFiles.Entry.of(json), json.key().substring(topLength), target, run, skipExisting));
+            return;
+        }
         // Files that exist will probably be skipped, so their contents are not asked for. The last file of a page
         // stands for the next page.
         AtomicBoolean wantsContents = new AtomicBoolean(!skipExisting);
         try (LocalTree tree = new LocalTree(source, target, transfers, owners, UnaryOperator.identity())) {
             remote.forEachWithContents(source.directory(), wantsContents::get, json -> {
+                if (excludes.covers(json.key().substring(topLength))) {
+                    return;
+                }
                 RemoteFiles.Entry entry = RemoteFiles.Entry.of(json);
                 String shown = tree.show(entry.key());
                 if (entry.isFifoOrSocket()) {
@@ -75,12 +88,43 @@ public final class Download {
                 tree.place(entry).ifPresent(file -> {
                     wantsContents.set(!skipExisting || !Files.exists(file, LinkOption.NOFOLLOW_LINKS));
                     progress.expect(entry.size());
-                    Source listed = new Source(source.withKey(entry.key()), entry, json.content());
-                    transfers.submit(shown, () -> fetch(listed, file, transfers, owners, skipExisting));
+                    submit(source.withKey(entry.key()), json, file, transfers, owners, skipExisting);
                 });
             });
             tree.finish();
         }
+    }
+
+    private void plan(RemoteFiles.Entry entry, String path, Path top, TransferRun run, boolean skipExisting)
+            throws IOException {
+        if (path.isEmpty() || entry.isFifoOrSocket() || run.choices().excludes().covers(path)) {
+            return;
+        }
+        if (!Stream.of(path.split("/")).allMatch(name -> LocalTree.isFileName(name, top))) {
+            run.transfers()
+                    .addFailure(entry.key(), Failure.of(ExitCode.FAILED, "no file on this machine can have this path"));
+        } else if (entry.isDirectory()
+                ? !Files.isDirectory(top.resolve(path))
+                : !(skipExisting && isFetched(top.resolve(path), entry))) {
+            run.addPlanned("write", top + "/" + path);
+        }
+    }
+
+    /** Whether a local file already has the content and the time of an entry. */
+    public boolean isFetched(Path target, RemoteFiles.Entry entry) throws IOException {
+        return Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS) && LocalFile.hasContentOf(target, entry, verify);
+    }
+
+    /** Queues the download of a listed file. */
+    void submit(
+            RemotePath path,
+            FileInfo listed,
+            Path target,
+            Transfers transfers,
+            LocalOwners owners,
+            boolean skipExisting) {
+        Source source = new Source(path, RemoteFiles.Entry.of(listed), listed.content());
+        transfers.submit(path.toString(), () -> fetch(source, target, transfers, owners, skipExisting));
     }
 
     /** @param content in base64, if it came with the listing; else null */
@@ -89,9 +133,7 @@ public final class Download {
     private void fetch(Source source, Path target, Transfers transfers, LocalOwners owners, boolean skipExisting)
             throws IOException {
         RemoteFiles.Entry entry = source.entry;
-        if (skipExisting
-                && Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS)
-                && LocalFile.hasContentOf(target, entry, verify)) {
+        if (skipExisting && isFetched(target, entry)) {
             progress.expect(-entry.size());
             transfers.addSkipped();
             return;
@@ -135,10 +177,11 @@ public final class Download {
             if (entry.isLink()) {
                 ByteArrayOutputStream text = new ByteArrayOutputStream();
                 copy(source, text);
-                LocalFile.createLink(part, text.toString(StandardCharsets.UTF_8), entry.metadata());
+                TemporaryFiles.create(
+                        () -> LocalFile.createLink(part, text.toString(StandardCharsets.UTF_8), entry.metadata()));
                 owners.restore(part, entry.ownership(), target, () -> {});
             } else {
-                try (OutputStream out = Files.newOutputStream(part, StandardOpenOption.CREATE_NEW)) {
+                try (OutputStream out = TemporaryFiles.open(part)) {
                     copy(source, out);
                 }
                 owners.restore(part, entry.ownership(), target, () -> LocalFile.restore(part, entry.metadata(), false));

@@ -42,7 +42,7 @@ public final class FileUpload {
     public Optional<FileInfo> put(Path source, RemotePath target) throws IOException {
         for (int attempt = 1; ; attempt++) {
             LocalFile before = LocalFile.of(source);
-            if (skipExisting && isStored(source, new RemoteFiles(api).find(target))) {
+            if (skips(source, target)) {
                 return Optional.empty();
             }
             Optional<FileInfo> entry = send(source, before, target);
@@ -58,6 +58,11 @@ public final class FileUpload {
                                 + (entry.isPresent() ? ", because " + target + " may now be a mixture" : ""));
             }
         }
+    }
+
+    /** Whether {@link #put} would leave a file out. */
+    public boolean skips(Path source, RemotePath target) throws IOException {
+        return skipExisting && isStored(source, new RemoteFiles(api).find(target));
     }
 
     OwnershipUpload owners() {

@@ -5,6 +5,8 @@ import io.moorage.protocol.PosixMetadata;
 import io.moorage.sdk.WriteOptions;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -121,12 +123,16 @@ record LocalFile(long size, Instant mtime, int mode) {
     }
 
     static byte[] sha256(Path file) throws IOException {
+        try (SeekableByteChannel channel = Files.newByteChannel(file)) {
+            return sha256(Channels.newInputStream(channel), channel.size());
+        }
+    }
+
+    static byte[] sha256(InputStream in, long expectedSize) throws IOException {
         MessageDigest digest = Hashes.newSha256();
-        byte[] buffer = new byte[BUFFER_BYTES];
-        try (InputStream in = Files.newInputStream(file)) {
-            for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
-                digest.update(buffer, 0, n);
-            }
+        byte[] buffer = new byte[(int) Math.min(BUFFER_BYTES, expectedSize + 1024)];
+        for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
+            digest.update(buffer, 0, n);
         }
         return digest.digest();
     }

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /** Looks up files and directories in volumes. */
 public final class RemoteFiles {
@@ -95,7 +96,7 @@ public final class RemoteFiles {
     }
 
     /** So many files of 4 KiB fill a page. */
-    private static final int PAGE_WITH_CONTENTS = 256;
+    static final int PAGE_WITH_CONTENTS = 256;
 
     private final MoorageApi api;
 
@@ -112,7 +113,9 @@ public final class RemoteFiles {
     public boolean isDirectory(RemotePath path) {
         return path.isVolume()
                 || (path.mayBeDirectory()
-                        && !page(path.directory(), false, "", 1).items().isEmpty());
+                        && page(path.directory(), false, "", 1).items().stream()
+                                .anyMatch(first ->
+                                        first.key().startsWith(path.directory().key())));
     }
 
     /** Whether a path names a directory rather than a file. @throws Failure if there is neither */
@@ -136,6 +139,17 @@ public final class RemoteFiles {
             }
             return Optional.empty();
         }
+    }
+
+    /** Warns if a path that names a file also names a directory. */
+    public void warnIfAlsoDirectory(RemotePath file, Consumer<String> warn) {
+        if (TargetChecks.holds(() -> isDirectory(file))) {
+            warn.accept(describeNamesakes(file));
+        }
+    }
+
+    static String describeNamesakes(RemotePath file) {
+        return file + " is both a file and a directory; write " + file.directory() + " for the directory";
     }
 
     public static Failure notFound(RemotePath path) {

@@ -134,6 +134,13 @@ public record RemotePath(String volume, String state, String key) {
         return isDirectory() || key.getBytes(StandardCharsets.UTF_8).length != StoreLimits.MAX_KEY_BYTES;
     }
 
+    /** Whether another path is this directory, or lies in it. */
+    public boolean contains(RemotePath other) {
+        return volume.equals(other.volume)
+                && state.equals(other.state)
+                && other.directory().key.startsWith(directory().key);
+    }
+
     public boolean isVolume() {
         return key.isEmpty();
     }

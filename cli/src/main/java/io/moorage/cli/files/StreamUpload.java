@@ -24,11 +24,19 @@ public final class StreamUpload {
     private final MoorageApi api;
     private final Progress progress;
     private final boolean verify;
+    private volatile boolean hasEnded;
 
     public StreamUpload(MoorageApi api, Progress progress, boolean verify) {
         this.api = api;
         this.progress = progress;
         this.verify = verify;
+    }
+
+    /** Says what the target holds if the process ends now. */
+    public String describeLeft(RemotePath target) {
+        return hasEnded
+                ? target + " has the whole input, or is as it was before"
+                : "nothing was stored, and " + target + " is as it was before";
     }
 
     /** @return the stored entry */
@@ -43,6 +51,7 @@ public final class StreamUpload {
         FileInfo entry;
         long sent = kept.length;
         if (kept.length < KEPT_BYTES) {
+            hasEnded = true;
             WriteOptions options =
                     verify ? WriteOptions.NONE.withSha256(Hashes.newSha256().digest(kept)) : WriteOptions.NONE;
             entry = files.put(target.key(), RequestBody.of(kept), options);
@@ -56,7 +65,7 @@ public final class StreamUpload {
                         ? e
                         : e.withMessage(
                                 "the upload failed, and standard input cannot be read a second time; "
-                                        + (e.mayHaveTakenEffect() && body.hasEnded
+                                        + (e.mayHaveTakenEffect() && hasEnded
                                                 ? "it may be stored"
                                                 : "nothing was stored")
                                         + ". Run the command again, or write the data to a file first: uploads of files are retried");
@@ -77,7 +86,6 @@ public final class StreamUpload {
         private final byte[] kept;
         private final InputStream rest;
         private volatile boolean restStarted;
-        private volatile boolean hasEnded;
         private volatile long sent;
 
         StreamBody(byte[] kept, InputStream rest) {

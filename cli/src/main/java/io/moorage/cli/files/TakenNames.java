@@ -82,7 +82,7 @@ final class TakenNames implements AutoCloseable {
         if (probe == null) {
             Path created = TemporaryFiles.reserveIn(directory);
             try {
-                Files.createDirectory(created);
+                TemporaryFiles.create(() -> Files.createDirectory(created));
                 for (String name : names.values()) {
                     Files.write(created.resolve(spelling.apply(name)), new byte[0]);
                 }

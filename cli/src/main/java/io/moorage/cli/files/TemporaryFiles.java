@@ -1,14 +1,17 @@
 package io.moorage.cli.files;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.NullMarked;
 
 /** Names the temporary files of downloads, and deletes those that remain when the program ends. Thread-safe. */
@@ -16,13 +19,36 @@ import org.jspecify.annotations.NullMarked;
 final class TemporaryFiles {
     private static final Set<Path> IN_USE = ConcurrentHashMap.newKeySet();
 
+    /** The end of the program takes the write lock for good, so that the transfers, which still run, create nothing after the cleanup. */
+    private static final ReentrantReadWriteLock ENDING = new ReentrantReadWriteLock();
+
     static {
-        Runtime.getRuntime()
-                .addShutdownHook(
-                        new Thread(() -> IN_USE.forEach(TemporaryFiles::delete), "delete unfinished downloads"));
+        Runtime.getRuntime().addShutdownHook(new Thread(TemporaryFiles::deleteAll, "delete unfinished downloads"));
     }
 
     private TemporaryFiles() {}
+
+    private static void deleteAll() {
+        ENDING.writeLock().lock();
+        IN_USE.forEach(TemporaryFiles::delete);
+    }
+
+    /** Runs a task that creates a reserved path. Never returns if the program is ending. */
+    static void create(Transfers.Task task) throws IOException {
+        ENDING.readLock().lock();
+        try {
+            task.run();
+        } finally {
+            ENDING.readLock().unlock();
+        }
+    }
+
+    /** Creates a reserved file as {@link #create} does, and opens it. */
+    static OutputStream open(Path path) throws IOException {
+        OutputStream[] opened = new OutputStream[1];
+        create(() -> opened[0] = Files.newOutputStream(path, StandardOpenOption.CREATE_NEW));
+        return opened[0];
+    }
 
     /** Returns a new path in a directory. Its 64 random bits keep it apart from all keys, and its length does not depend on them. */
     static Path reserveIn(Path directory) {
@@ -34,6 +60,7 @@ final class TemporaryFiles {
 
     /** Deletes a file, or a directory of files, if it exists. */
     static void delete(Path path) {
+        ENDING.readLock().lock();
         try {
             if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
                 try (DirectoryStream<Path> files = Files.newDirectoryStream(path)) {
@@ -45,6 +72,8 @@ final class TemporaryFiles {
             Files.deleteIfExists(path);
         } catch (IOException | DirectoryIteratorException e) {
             // The name, .moorage-….part, tells the user what it is.
+        } finally {
+            ENDING.readLock().unlock();
         }
         IN_USE.remove(path);
     }

@@ -1,5 +1,6 @@
 package io.moorage.cli.files;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
@@ -53,6 +54,7 @@ public final class Transfers implements AutoCloseable {
     private long skipped;
     private long leftOut;
     private long failed;
+    private long deleted;
     private ExitCode exitCode = ExitCode.DONE;
 
     /**
@@ -152,6 +154,18 @@ public final class Transfers implements AutoCloseable {
         skipped++;
     }
 
+    public synchronized void addDeleted() {
+        deleted++;
+    }
+
+    public synchronized long deleted() {
+        return deleted;
+    }
+
+    public synchronized long files() {
+        return files;
+    }
+
     /** Records something that cannot be stored, such as a symbolic link. */
     synchronized void addLeftOut(String path, String reason) {
         leftOut++;
@@ -205,6 +219,9 @@ public final class Transfers implements AutoCloseable {
         if (skipped > 0) {
             text.append(", ").append(skipped).append(skipped == 1 ? " was there already" : " were there already");
         }
+        if (deleted > 0) {
+            text.append(", ").append(deleted).append(" deleted");
+        }
         if (leftOut > 0) {
             text.append(", ").append(leftOut).append(" left out");
         }
@@ -233,5 +250,7 @@ public final class Transfers implements AutoCloseable {
     @Override
     public void close() {
         executor.shutdownNow();
+        // Lets interrupted downloads delete their temporary files.
+        Uninterruptibles.awaitTerminationUninterruptibly(executor, Duration.ofSeconds(2));
     }
 }

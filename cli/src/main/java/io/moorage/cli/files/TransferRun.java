@@ -1,0 +1,109 @@
+package io.moorage.cli.files;
+
+import io.moorage.cli.ExitCode;
+import io.moorage.cli.Session;
+import io.moorage.cli.Units;
+import io.moorage.sdk.MoorageApi;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+
+/** What the transfers of one command share: the client, the progress line, the results, and the report at the end. */
+@NullMarked
+public final class TransferRun implements AutoCloseable {
+    private static final int MAX_PLANNED_IN_JSON = 10_000;
+
+    /** The options that select and compare files. */
+    public record Choices(int jobs, boolean verifies, boolean carriesOwners, Excludes excludes, boolean isDryRun) {}
+
+    private record Planned(String action, String path) {}
+
+    private final Session session;
+    private final String verb;
+    private final Choices choices;
+    private final MoorageApi api;
+    private final Progress progress;
+    private final Transfers transfers;
+    private final List<Planned> planned = new ArrayList<>();
+    private long plannedCount;
+
+    /** The verb, such as "stored", begins the summary. */
+    public TransferRun(Session session, String command, String verb, Choices choices) throws IOException {
+        this.session = session;
+        this.verb = verb;
+        this.choices = choices;
+        this.api = session.client();
+        this.progress = new Progress(session.console(), command, !session.json() && !choices.isDryRun);
+        this.transfers = new Transfers(choices.jobs, this::warn);
+        session.interruption().leaves(() -> {
+            progress.close();
+            return choices.isDryRun
+                    ? "nothing was changed"
+                    : summary()
+                            + ". Each file that was under way is complete or as it was before; the rest is unchanged";
+        });
+    }
+
+    public Choices choices() {
+        return choices;
+    }
+
+    public MoorageApi api() {
+        return api;
+    }
+
+    public Progress progress() {
+        return progress;
+    }
+
+    public Transfers transfers() {
+        return transfers;
+    }
+
+    public void warn(String line) {
+        progress.printBetween(() -> session.warn(line));
+    }
+
+    /** Reports a change that a dry run does not make. The action is a verb, such as "delete". */
+    public void addPlanned(String action, Object path) {
+        plannedCount++;
+        if (!session.json()) {
+            session.print("would " + action + " " + path);
+        } else if (planned.size() < MAX_PLANNED_IN_JSON) {
+            planned.add(new Planned(action, path.toString()));
+        }
+    }
+
+    private String summary() {
+        return transfers.summary(verb, progress.elapsed());
+    }
+
+    /** Prints the results, with further fields for --json, and returns the exit code. */
+    public ExitCode finish(Map<String, ?> fields) {
+        progress.close();
+        transfers.warnOfNotCarried();
+        Map<String, Object> json = transfers.json(progress.elapsed());
+        json.putAll(fields);
+        if (choices.isDryRun) {
+            json.put("dryRun", true);
+            json.put("changes", plannedCount);
+            json.put("planned", planned);
+            session.console().out().flush();
+        }
+        session.printAnswer(
+                json,
+                choices.isDryRun
+                        ? "dry run: found " + Units.count(plannedCount, "change", "changes")
+                                + " to make; nothing was changed"
+                        : summary());
+        return transfers.exitCode();
+    }
+
+    @Override
+    public void close() {
+        transfers.close();
+        progress.close();
+    }
+}

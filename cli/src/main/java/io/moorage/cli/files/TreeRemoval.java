@@ -1,0 +1,105 @@
+package io.moorage.cli.files;
+
+import io.moorage.cli.ExitCode;
+import io.moorage.cli.Failure;
+import io.moorage.cli.files.SyncSide.TreeItem;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.function.BiConsumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.NullMarked;
+
+/** Collects items of a listing, and deletes them later. A directory stays if anything in it stays. Not thread-safe. */
+@NullMarked
+public final class TreeRemoval implements Closeable {
+    private final TransferRun run;
+    private final SyncSide side;
+    private final Spool<TreeItem> files = new Spool<>(TreeItem.class);
+    /** Each comes after its subdirectories. */
+    private final Spool<TreeItem> directories = new Spool<>(TreeItem.class);
+    /** The directories to delete that the listing has not left yet, the deepest first. */
+    private final Deque<TreeItem> open = new ArrayDeque<>();
+
+    TreeRemoval(TransferRun run, SyncSide side) {
+        this.run = run;
+        this.side = side;
+    }
+
+    /** Deletes a directory, except for the paths in it that are to be kept. */
+    public static void remove(TransferRun run, SyncSide side, Predicate<String> isKept) throws IOException {
+        try (TreeRemoval removal = new TreeRemoval(run, side)) {
+            for (Iterator<TreeItem> items = side.list(); items.hasNext(); ) {
+                TreeItem item = items.next();
+                if (isKept.test(item.path())) {
+                    removal.keep(item.path());
+                } else {
+                    removal.add(item);
+                }
+            }
+            removal.deleteAll();
+        }
+    }
+
+    /** Calls of this method and {@link #keep} must come in the order of the listing. */
+    void add(TreeItem item) throws IOException {
+        advanceTo(item.path());
+        if (item.hasContent()) {
+            files.add(item);
+        } else {
+            open.push(item);
+        }
+    }
+
+    void keep(String path) throws IOException {
+        advanceTo(path);
+        open.clear();
+    }
+
+    private void advanceTo(String path) throws IOException {
+        while (!open.isEmpty() && !path.startsWith(open.getFirst().path())) {
+            directories.add(open.pop());
+        }
+    }
+
+    long size() {
+        return files.size() + directories.size() + open.size();
+    }
+
+    void deleteAll() throws IOException {
+        while (!open.isEmpty()) {
+            directories.add(open.pop());
+        }
+        Transfers transfers = run.transfers();
+        files.forEach(item -> delete(item, transfers::submit));
+        transfers.awaitAll();
+        directories.forEach(item -> delete(item, transfers::run));
+        transfers.checkNotEnded();
+    }
+
+    private void delete(TreeItem item, BiConsumer<String, Transfers.Task> executor) {
+        run.transfers().checkNotEnded();
+        String shown = side.show(item.path());
+        if (run.choices().isDryRun()) {
+            run.addPlanned("delete", shown);
+            return;
+        }
+        executor.accept(shown, () -> {
+            if (!side.delete(item)) {
+                throw Failure.of(
+                        ExitCode.CONFLICT,
+                        "not deleted, because it has changed meanwhile or is not empty; run the command again");
+            }
+            run.transfers().addDeleted();
+        });
+    }
+
+    @Override
+    public void close() throws IOException {
+        try (directories) {
+            files.close();
+        }
+    }
+}

@@ -1,0 +1,91 @@
+package io.moorage.cli.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.moorage.cli.Failure;
+import io.moorage.cli.files.SyncSide.ItemType;
+import io.moorage.cli.files.SyncSide.TreeItem;
+import io.moorage.sdk.model.FileInfo;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SyncPartsTest {
+    private static final Instant NOW = Instant.parse("2020-01-01T00:00:00.123456789Z");
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = ' ',
+            value = {
+                "*.tmp d/a.tmp/b a.tmpl",
+                "cache/ d/cache/a d/cache",
+                "/a a/b d/a",
+                "./a a ab",
+                "d/*.o e/d/a.o d/e/a.o",
+                "d/** d/e/a d/",
+                "**/a a ba",
+                "d/**/a d/a da",
+                "*.{c,h} a.h a.o",
+                "[!a-c]? dx ax",
+                "\\[a+ [a+ [aa"
+            })
+    void patternCoversOnePathAndNotTheOther(String glob, String covered, String other) {
+        assertThat(Stream.of(covered, other, "").filter(new Excludes(List.of(glob))::covers))
+                .containsExactly(covered);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "/", "[a", "{a", "a}", "[z-a]", "a\\"})
+    void malformedPatternIsRefused(String glob) {
+        assertThatThrownBy(() -> new Excludes(List.of(glob))).isInstanceOf(Failure.class);
+    }
+
+    private static TreeItem local(long inode, int ageSeconds) {
+        return new TreeItem("a\n", ItemType.FILE, 1, NOW, 0644, inode, NOW.minusSeconds(ageSeconds), null);
+    }
+
+    private static TreeItem remote(long version) {
+        return new TreeItem("a/", ItemType.DIRECTORY, 0, null, -1, version, NOW, FileInfo.ofImpliedDirectory("a/"));
+    }
+
+    @Test
+    void pairIsKnownUntilEitherSideIsWritten(@TempDir Path cache) throws IOException {
+        EqualPairs first = new EqualPairs(Optional.of(cache), "sync", NOW);
+        first.add(local(1, 10), remote(1));
+        first.add(local(3, 1), remote(1));
+        first.save();
+        EqualPairs next = new EqualPairs(Optional.of(cache), "sync", NOW);
+        assertThat(Stream.of(local(1, 10), local(1, 9), local(2, 10), local(3, 1))
+                        .filter(item -> next.contains(item, remote(1))))
+                .containsExactly(local(1, 10));
+        assertThat(next.contains(local(1, 10), remote(2))).isFalse();
+    }
+
+    @Test
+    void longPlanComesBackUnchanged() throws IOException {
+        List<TreeItem> items = IntStream.range(0, 20_200)
+                .mapToObj(i -> i % 2 == 0 ? local(i, i) : remote(i))
+                .toList();
+        try (Spool<TreeItem> spool = new Spool<>(TreeItem.class)) {
+            for (TreeItem item : items) {
+                spool.add(item);
+            }
+            for (int pass = 0; pass < 2; pass++) {
+                Iterator<TreeItem> expected = items.iterator();
+                spool.forEach(item -> assertThat(item).isEqualTo(expected.next()));
+                assertThat(expected).isExhausted();
+            }
+        }
+    }
+}

@@ -1,0 +1,222 @@
+package io.moorage.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.Maps;
+import io.moorage.cli.files.RemotePath;
+import io.moorage.testkit.DiskDamage;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.ShrinkingMode;
+
+/** Compares {@code moorage sync} with a model, for random trees in all kinds of places, also when it ends at a random byte. */
+class SyncProperties {
+    /** These names sort around "a/", and differently in UTF-8 and in UTF-16. */
+    private static final List<String> NAMES = "UTF-8".equals(System.getProperty("sun.jnu.encoding"))
+            ? List.of("a", "a", "a.b", "a0", "x.tmp", "\uff21", "\ud83d\ude00")
+            : List.of("a", "a", "a.b", "a0", "x.tmp", "a b");
+
+    private static final int ROUNDS = Integer.getInteger("moorage.test.syncRounds", 4);
+
+    private CommandPlaces places;
+    private Random random;
+    private int port;
+    private int interruptions;
+
+    @Property(tries = 1, seed = "82", shrinking = ShrinkingMode.OFF)
+    void targetBecomesTheSourceAndNothingElseIsLost(@ForAll long seed) throws Exception {
+        Path home = Files.createTempDirectory("sync");
+        try (RestCluster cluster = new RestCluster(home, RestCluster.LIMITS);
+                CommandPlaces opened = new CommandPlaces(home, "http://127.0.0.1:" + cluster.server.port())) {
+            places = opened;
+            random = new Random(seed);
+            port = cluster.server.port();
+            places.expect(0, "volume", "create", "plain");
+            places.expect(0, "volume", "create", "tree", "--mountable");
+            List<String> kinds = List.of(home + "/", "plain:", "tree:");
+            for (int pair = 1; pair < 9; pair++) {
+                String source = kinds.get(pair / 3) + "from" + pair + "/";
+                String target = kinds.get(pair % 3) + "to" + pair + "/";
+                places.write(source, "");
+                for (int round = 0; round < ROUNDS; round++) {
+                    change(source, 5);
+                    change(target, random.nextInt(4));
+                    sync(source, target, random.nextInt(3) > 0, random.nextBoolean());
+                }
+            }
+            assertThat(interruptions).isPositive();
+        } finally {
+            DiskDamage.deleteTree(home);
+        }
+    }
+
+    private void change(String top, int count) throws IOException {
+        for (int i = 0; i < count; i++) {
+            Map<String, String> tree = places.read(top);
+            String path = "";
+            for (int depth = random.nextInt(3); depth >= 0; depth--) {
+                path += (path.isEmpty() ? "" : "/") + NAMES.get(random.nextInt(NAMES.size()));
+                if (tree.containsKey(depth > 0 ? path : path + "/")) {
+                    places.remove(top + path);
+                }
+            }
+            int choice = random.nextInt(10);
+            if (choice > 1) {
+                places.write(top + path, Integer.toString(random.nextInt(10)).repeat(choice == 2 ? 70_000 : 1));
+            } else {
+                places.remove(top + path);
+                places.write(choice == 0 ? top + path + "/" : top, "");
+            }
+        }
+    }
+
+    private void sync(String source, String target, boolean deletes, boolean excludes) throws Exception {
+        Map<String, String> from = places.read(source);
+        Map<String, String> before = places.read(target);
+        Predicate<String> isExcluded = path -> excludes && path.contains(".tmp");
+        Map<String, String> wanted = new TreeMap<>();
+        // A directory without an entry of its own is copied only with its contents.
+        entries(source, from)
+                .filter(isExcluded.negate())
+                .forEach(path -> CommandPlaces.add(wanted, path, from.get(path)));
+        Map<String, String> expected = new TreeMap<>();
+        Maps.filterKeys(before, path -> !deletes || isExcluded.test(path))
+                .forEach((path, content) -> CommandPlaces.add(expected, path, content));
+        expected.putAll(wanted);
+        List<String> line = new ArrayList<>(List.of("sync", source, target));
+        line.addAll(deletes ? List.of("--delete") : List.of());
+        line.addAll(excludes ? List.of("--exclude=*.tmp") : List.of());
+
+        places.run(with(line, "--dry-run"));
+        assertThat(places.read(target)).isEqualTo(before);
+        if (expected.keySet().stream().anyMatch(path -> expected.containsKey(path + "/"))) {
+            CommandPlaces.Said said = places.run(line);
+            assertThat(said.exitCode()).as(said.text()).isEqualTo(4);
+            assertThat(places.read(target)).isEqualTo(before);
+            return;
+        }
+        if (random.nextBoolean()) {
+            interrupt(line);
+            checkPartial(files(before), files(places.read(target)), files(expected), before.keySet());
+        }
+        String said = places.expect(0, line.toArray(String[]::new));
+        Map<String, String> after = places.read(target);
+        assertThat(after).as(said).isEqualTo(expected);
+        assertThat(places.read(source)).isEqualTo(from);
+        assertThat(places.run(with(line, "--dry-run")).text()).contains("found 0 changes");
+    }
+
+    private Stream<String> entries(String top, Map<String, String> tree) {
+        if (CommandPlaces.isLocal(top)) {
+            return tree.keySet().stream();
+        }
+        RemotePath path = RemotePath.parse(top);
+        return path.files(places.api)
+                .listAll(path.key())
+                .skip(1)
+                .map(file -> file.key().substring(path.key().length()));
+    }
+
+    private static Map<String, String> files(Map<String, String> tree) {
+        return Maps.filterKeys(tree, path -> !path.endsWith("/"));
+    }
+
+    private static List<String> with(List<String> line, String... more) {
+        return Stream.concat(line.stream(), Stream.of(more)).toList();
+    }
+
+    /** Each file is old or new. If any file is deleted, all have arrived, except those that waited for a name. */
+    private static void checkPartial(
+            Map<String, String> before,
+            Map<String, String> now,
+            Map<String, String> expected,
+            Set<String> formerPaths) {
+        now.forEach((path, content) -> assertThat(content).as(path).isIn(before.get(path), expected.get(path)));
+        boolean hasDeleted = !now.keySet().containsAll(before.keySet());
+        expected.forEach((path, content) -> {
+            boolean waits = formerPaths.contains(path + "/")
+                    || before.keySet().stream().anyMatch(file -> path.startsWith(file + "/"));
+            if (hasDeleted && !waits) {
+                assertThat(now).containsEntry(path, content);
+            } else if (before.containsKey(path)) {
+                assertThat(now).containsKey(path);
+            }
+        });
+    }
+
+    /** Runs a command through a relay that ends all connections after some bytes, and waits until the server has ended its work. */
+    private void interrupt(List<String> line) throws Exception {
+        AtomicLong budget = new AtomicLong(5000 + random.nextInt(random.nextBoolean() ? 20_000 : 90_000));
+        ExecutorService threads = Executors.newCachedThreadPool();
+        List<Socket> clients = new CopyOnWriteArrayList<>();
+        List<Socket> servers = new CopyOnWriteArrayList<>();
+        CompletableFuture<Void> accepting;
+        try (ServerSocket relay = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            accepting = CompletableFuture.runAsync(
+                    () -> {
+                        try {
+                            while (!relay.isClosed()) {
+                                Socket client = relay.accept();
+                                Socket server = new Socket(InetAddress.getLoopbackAddress(), port);
+                                clients.add(client);
+                                servers.add(server);
+                                threads.execute(() -> pump(client, server, budget));
+                                threads.execute(() -> pump(server, client, budget));
+                            }
+                        } catch (IOException e) {
+                            // The relay is closed.
+                        }
+                    },
+                    threads);
+            interruptions += places.run(with(line, "--timeout=0", "--api=http://127.0.0.1:" + relay.getLocalPort()))
+                                    .exitCode()
+                            == 0
+                    ? 0
+                    : 1;
+        }
+        accepting.join();
+        for (Socket client : clients) {
+            client.close();
+        }
+        threads.shutdown();
+        assertThat(threads.awaitTermination(2, TimeUnit.MINUTES)).isTrue();
+        for (Socket server : servers) {
+            server.close();
+        }
+    }
+
+    private static void pump(Socket from, Socket to, AtomicLong budget) {
+        byte[] buffer = new byte[4096];
+        try (Closeable end = to::shutdownOutput) {
+            to.setTcpNoDelay(true);
+            InputStream in = from.getInputStream();
+            for (int count = in.read(buffer); count > 0 && budget.addAndGet(-count) > 0; count = in.read(buffer)) {
+                to.getOutputStream().write(buffer, 0, count);
+            }
+        } catch (IOException e) {
+            // The other direction has ended the connection.
+        }
+    }
+}
