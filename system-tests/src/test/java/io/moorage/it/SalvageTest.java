@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -138,6 +139,26 @@ class SalvageTest {
         cluster.stop(0);
         cluster.start(0);
         assertThat(get(volume, "large", PATIENT)).isEqualTo(content(100_000));
+    }
+
+    @Test
+    void aCopyByHardLinksStaysAsItWas(@TempDir Path copy) throws Exception {
+        cluster.stop(0);
+        Map<Path, byte[]> contents = new HashMap<>();
+        for (Path file : DiskDamage.find(cluster.directory(0), name -> !name.equals("spare-space"))) {
+            if (Files.isRegularFile(file)) {
+                contents.put(
+                        Files.createLink(copy.resolve(contents.size() + "-" + file.getFileName()), file),
+                        Files.readAllBytes(file));
+            }
+        }
+
+        cluster.start(0);
+        put(volume, "large", content(200_000), PATIENT);
+        cluster.stop(0);
+
+        assertThat(contents).isNotEmpty();
+        contents.forEach((link, bytes) -> assertThat(link).hasBinaryContent(bytes));
     }
 
     private void stop(boolean purgesLog) throws Exception {

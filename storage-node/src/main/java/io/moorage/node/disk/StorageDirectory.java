@@ -99,6 +99,7 @@ public final class StorageDirectory implements AutoCloseable {
             if (!hasCopy) {
                 copyIdentity(root);
             }
+            LinkedCopies.separate(root);
             Files.createDirectories(root.resolve("raft"));
             Files.createDirectories(root.resolve("groups"));
             Files.createDirectories(root.resolve("removed"));

@@ -3,6 +3,7 @@ package io.moorage.node.extent;
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.extent.ExtentIndex.Garbage;
 import io.moorage.protocol.DaemonThreads;
 import java.io.IOException;
@@ -193,7 +194,11 @@ final class ExtentCompaction {
         steps = 0;
         for (int i = 0; i < files.size() && steps < MAX_STEPS; i++) {
             try {
-                holes.put(files.get(i).id(), findHoles(files.get(i).id()));
+                SpaceUsage.FileId file = files.get(i).id();
+                // A copy of the directory that was made with hard links still needs these bytes.
+                if (!DurableFiles.mayHaveOtherNames(store.pathOf(file.volume(), file.file()))) {
+                    holes.put(file, findHoles(file));
+                }
             } catch (IOException e) {
                 failure = e;
             }

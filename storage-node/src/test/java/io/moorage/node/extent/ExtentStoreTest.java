@@ -363,6 +363,25 @@ class ExtentStoreTest {
     }
 
     @Test
+    void aFileGetsNoHolesWhileACopySharesIt(@TempDir Path copy) throws Exception {
+        ExtentKey freed = write(1, 1, data(MIB, 1), MIB);
+        write(1, 2, data(MIB, 2), MIB);
+        store.seal(1);
+        Path link = Files.createLink(
+                copy.resolve("link"),
+                store.pathOf(1, store.find(freed).orElseThrow().file()));
+        byte[] before = Files.readAllBytes(link);
+
+        store.free(freed);
+        store.reclaim(/* spaceIsScarce= */ true, /* isFreeingMore= */ false);
+        assertThat(link).hasBinaryContent(before);
+
+        Files.delete(link);
+        store.reclaim(/* spaceIsScarce= */ true, /* isFreeingMore= */ false);
+        assertThat(store.stats().garbageBytes()).isZero();
+    }
+
+    @Test
     void freedExtentsLeaveHoles() throws Exception {
         List<ExtentKey> keys = new ArrayList<>();
         for (int i = 0; i < 8; i++) {
