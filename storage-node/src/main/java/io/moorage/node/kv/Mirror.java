@@ -13,13 +13,17 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.WriteOptions;
 
 /**
- * Keeps a second copy of the few records on which all others depend: the applied position, volumes and snapshots. One damaged block would
- * otherwise cost whole volumes. The copy is in RocksDB's default column family, which has tables of its own and is flushed atomically with
- * the others. Its keys are the ordinal of the family and the original key. Only a salvage reads it, and it is no part of the state hash.
+ * Keeps a second copy of the records on which all commands depend: the applied position, volumes, snapshots, leases and sessions. One
+ * damaged block would otherwise cost whole volumes, or all log entries that the state lacks. The copy is in RocksDB's default column
+ * family, which has tables of its own and is flushed atomically with the others. Its keys are the ordinal of the family and the
+ * original key. Only a salvage reads it, and it is no part of the state hash.
  */
 @NullMarked
 public final class Mirror {
-    public static final List<Family> FAMILIES = List.of(Family.META, Family.PINS);
+    public static final List<Family> FAMILIES = List.of(Family.META, Family.PINS, Family.SESSIONS, Family.LEASES);
+
+    /** An earlier release keeps only these families up to date. */
+    public static final List<Family> FORMER_FAMILIES = List.of(Family.META, Family.PINS);
 
     /** The index of chunks grows with the data, and the store works without it. */
     private static final byte[] CHUNKS = "chunk/".getBytes(StandardCharsets.US_ASCII);
@@ -32,9 +36,18 @@ public final class Mirror {
     private Mirror() {}
 
     public static boolean covers(Family family, byte[] key) {
-        return family == Family.PINS
-                || (family == Family.META
-                        && (Arrays.compareUnsigned(key, CHUNKS) < 0 || Arrays.compareUnsigned(key, AFTER_CHUNKS) >= 0));
+        return family == Family.META
+                ? Arrays.compareUnsigned(key, CHUNKS) < 0 || Arrays.compareUnsigned(key, AFTER_CHUNKS) >= 0
+                : FAMILIES.contains(family);
+    }
+
+    /** Returns the key of the position at which the copy last had all {@link #FAMILIES}. */
+    public static byte[] completeAt() {
+        return new byte[] {Byte.MAX_VALUE - 1};
+    }
+
+    static boolean isPosition(Family family, byte[] key) {
+        return family == Family.META && Arrays.equals(key, APPLIED);
     }
 
     @SuppressWarnings("EnumOrdinal") // The order of the families is fixed.
@@ -46,7 +59,7 @@ public final class Mirror {
     static void refresh(RocksDB db, Function<Family, ColumnFamilyHandle> handles, WriteOptions options)
             throws RocksDBException {
         byte[] applied = db.get(handles.apply(Family.META), APPLIED);
-        if (applied == null || Arrays.equals(applied, db.get(key(Family.META, APPLIED)))) {
+        if (applied == null || Arrays.equals(applied, db.get(completeAt()))) {
             return;
         }
         db.deleteRange(options, new byte[] {0}, new byte[] {Byte.MAX_VALUE});
@@ -67,5 +80,6 @@ public final class Mirror {
             }
         }
         db.put(options, key(Family.META, APPLIED), applied);
+        db.put(options, completeAt(), applied);
     }
 }

@@ -1,6 +1,7 @@
 package io.moorage.node.kv;
 
 import com.google.common.base.Throwables;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -40,6 +41,8 @@ public final class RocksKeyValueStore implements KeyValueStore {
 
     /** A table is compacted if nine tenths of so many adjacent keys are deletions. Shorter runs are cheaper to step over. */
     static final int DELETED_RUN = 50_000;
+
+    private static final String MISSING_FILE = missingFileText();
 
     private final RocksDB db;
     private final ColumnFamilyHandle mirror;
@@ -160,10 +163,25 @@ public final class RocksKeyValueStore implements KeyValueStore {
             String message = String.valueOf(rocks.getMessage());
             return rocks.getStatus() != null && rocks.getStatus().getCode() == Status.Code.Corruption
                     || message.contains("No such file")
+                    || message.contains(MISSING_FILE)
                     || message.contains("While pread");
         }
         // An encrypted record or page that RocksDB has accepted.
         return causes.stream().anyMatch(StoreIoException.class::isInstance);
+    }
+
+    /** RocksDB quotes the C library, which describes ENOENT in the language of the locale. So does java.io, as "path (text)". */
+    private static String missingFileText() {
+        // No file has the empty name.
+        try {
+            new FileInputStream("").close();
+        } catch (IOException e) {
+            String text = String.valueOf(e.getMessage());
+            if (text.startsWith(" (") && text.length() > 3) {
+                return text.substring(2, text.length() - 1);
+            }
+        }
+        return "No such file";
     }
 
     @Override
@@ -198,6 +216,9 @@ public final class RocksKeyValueStore implements KeyValueStore {
                 add(batch, handles.get(mutation.family()), mutation.key(), mutation.value());
                 if (Mirror.covers(mutation.family(), mutation.key())) {
                     add(batch, mirror, Mirror.key(mutation.family(), mutation.key()), mutation.value());
+                }
+                if (Mirror.isPosition(mutation.family(), mutation.key())) {
+                    add(batch, mirror, Mirror.completeAt(), mutation.value());
                 }
             }
             db.write(writeOptions, batch);

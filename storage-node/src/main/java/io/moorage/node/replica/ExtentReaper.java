@@ -186,6 +186,11 @@ final class ExtentReaper {
         }
     }
 
+    /** Keeps an extent without a reference for this long, whatever its age. */
+    synchronized void spare(ExtentKey key, Duration grace) throws IOException {
+        replace(key, markOf(key), new Mark(UNREFERENCED, nowMs() + grace.toMillis(), 0, 0));
+    }
+
     /** The state of this version has added a reference, perhaps again. */
     synchronized void referenced(ExtentKey key, long version) throws IOException {
         Mark former = markOf(key);

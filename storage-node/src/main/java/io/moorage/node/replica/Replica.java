@@ -105,6 +105,7 @@ public final class Replica {
         this.resources = resources;
         this.stateDirectory = data.stateDirectory();
         this.stateDamage = data.damage();
+        stateDamage.setFirstUnanswered(Long.MAX_VALUE);
         this.lostCold = new LostColdExtents(directory.resolve("lost-cold-extents"));
         this.logCipher = new LogCipher(resources.keys(), group);
         this.peers = new PeerDownloads(group, members, resources.peers());

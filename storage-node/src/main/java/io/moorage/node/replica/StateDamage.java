@@ -56,6 +56,7 @@ public final class StateDamage {
     private volatile long nextMendNanos = System.nanoTime();
     private int failedTurns;
     private volatile boolean isStranded;
+    private volatile long firstUnanswered = Long.MAX_VALUE;
     private volatile String advice = "";
     private volatile long checkedVersion = -1;
     private volatile long nextCheckNanos = System.nanoTime();
@@ -116,6 +117,18 @@ public final class StateDamage {
 
     public void strand() {
         isStranded = true;
+    }
+
+    /**
+     * Notes that the first attempt to apply a log entry has failed, so that no client has a result of it or of a later entry. That holds until
+     * the replica opens again, which sets {@code Long.MAX_VALUE}.
+     */
+    public void setFirstUnanswered(long index) {
+        firstUnanswered = index;
+    }
+
+    public long firstUnanswered() {
+        return firstUnanswered;
     }
 
     /** Notes why the state was not salvaged, and what the owner can do. */

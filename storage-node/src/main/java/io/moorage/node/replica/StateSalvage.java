@@ -1,5 +1,6 @@
 package io.moorage.node.replica;
 
+import com.google.common.io.Closer;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.encryption.LogCipher;
 import io.moorage.node.encryption.SealedStore;
@@ -11,12 +12,12 @@ import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.salvage.SalvagedRecords;
-import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.node.store.LogReplay;
 import io.moorage.node.store.LostAndFound;
 import io.moorage.node.store.Remains;
 import io.moorage.node.store.StateRepair;
-import io.moorage.node.store.record.Invariant;
+import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.SystemFiles;
 import io.moorage.protocol.v1.CommandBatch;
@@ -26,23 +27,23 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Builds a new state beside the damaged one of a closed replica: {@link #copyRecords} unless the log is complete, {@link #apply} for the
- * entries of the log, and {@link #commit}. Nothing else changes before the commit, so a crash or {@link #close} only discards the work.
- * Not thread-safe.
+ * entries of the log, {@link #repair} and {@link #commit}. Nothing else changes before the commit, so a crash or {@link #close} only
+ * discards the work. Not thread-safe.
  */
 @NullMarked
 public final class StateSalvage implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(StateSalvage.class);
+    /** After lost log entries, extents without a record stay this long. The audits of other groups claim theirs within hours. */
+    private static final Duration UNKNOWN_EXTENTS_GRACE = Duration.ofDays(30);
 
     /** Left to the logs of other groups. */
     private static final long MIN_FREE_BYTES = 64L << 20;
@@ -59,7 +60,12 @@ public final class StateSalvage implements AutoCloseable {
     private final KeyValueStore records;
     private final LostAndFound losses = new LostAndFound();
     private final StoredExtents extents = new StoredExtents();
-    private @Nullable GroupStore store;
+
+    /** Closes the damaged state and the scratch stores. */
+    private final Closer sources = Closer.create();
+
+    private @Nullable StateRepair repair;
+    private @Nullable LogReplay replay;
     private boolean hasLostFiles;
 
     StateSalvage(
@@ -85,58 +91,71 @@ public final class StateSalvage implements AutoCloseable {
 
     /** Takes over all that is readable in the present state. */
     public void copyRecords() throws IOException {
-        try (KeyValueStore doubtful = create("doubtful");
-                SalvagedRecords salvaged = new SalvagedRecords(
-                        stateDirectory.stored(),
-                        work.resolve("pruned"),
-                        resources.rocks(),
-                        resources.keys(),
-                        records,
-                        doubtful)) {
-            salvaged.copy();
-            hasLostFiles = new StateRepair(records, salvaged, extents, losses).run();
+        copyRecords(stateDirectory.stored());
+    }
+
+    private void copyRecords(Path state) throws IOException {
+        SalvagedRecords salvaged = new SalvagedRecords(
+                state, work.resolve("pruned"), resources.rocks(), resources.keys(), records, scratch("doubtful"));
+        sources.register(salvaged::close);
+        salvaged.copy();
+        repair = new StateRepair(records, scratch("replayed"), salvaged, extents, losses);
+        replay = new LogReplay(repair.begin(), losses, damage.firstUnanswered());
+    }
+
+    /** Takes the place of {@link #copyRecords} if the log begins at entry 0, but may be incomplete. */
+    public void beginEmpty() throws IOException {
+        create("empty").close();
+        copyRecords(work.resolve("empty"));
+    }
+
+    private KeyValueStore scratch(String name) throws IOException {
+        KeyValueStore created = create(name);
+        sources.register(created::close);
+        return created;
+    }
+
+    private LogReplay replay() {
+        if (replay == null) {
+            replay = new LogReplay(records, losses, Long.MAX_VALUE);
         }
-    }
-
-    private GroupStore store() {
-        if (store == null) {
-            store = new GroupStore(records);
-        }
-        return store;
-    }
-
-    public long appliedIndex() {
-        return store().position().index();
-    }
-
-    public LostAndFound losses() {
-        return losses;
+        return replay;
     }
 
     /**
-     * Applies a log entry unless the state has it. Entries that it skips count as lost. Ratis could not replay them later, because the
-     * state hashes in the log are those of the undamaged state.
+     * Passes a log entry to the {@link LogReplay} unless the state has it. Ratis could not replay it later, because the state hashes in
+     * the log are those of the undamaged state.
      *
      * @param data null for an entry without commands
      */
     public void apply(long term, long index, @Nullable ByteBuffer data) throws IOException {
-        if (index > appliedIndex() + 1) {
-            losses.addLostLogEntry(appliedIndex() + 1);
+        if (index > replay().position().index()) {
+            replay().apply(term, index, data == null ? null : CommandBatch.parseFrom(cipher.decrypt(data)));
         }
-        if (data != null && index > appliedIndex()) {
-            try {
-                store().apply(term, index, CommandBatch.parseFrom(cipher.decrypt(data)));
-            } catch (Invariant.Violation e) {
-                LOG.warn("{}: log entry {} does not fit the salvaged state: {}", directory, index, e.getMessage());
-                losses.addLostLogEntry(index);
-            }
+    }
+
+    /**
+     * Ends the replay, and makes the state consistent. Describes the losses that need the owner's consent; empty if there are none.
+     *
+     * @param end the highest index that the log is known to have had
+     * @param isEndKnown whether it had no later entries
+     */
+    public String repair(long end, boolean isEndKnown) throws IOException {
+        if (!isEndKnown || replay().position().index() < end) {
+            replay().loseRest(end);
         }
-        store().advance(term, index);
+        hasLostFiles = repair != null && repair.finish();
+        sources.close();
+        losses.describeChanges(StateRepair.volumes(records));
+        return losses.describeUnnamed();
     }
 
     /** Puts the new state in place, after the files of the former one are safe in {@code aside}. */
     public void commit(Path aside) throws IOException {
         hasLostFiles |= losses.write(records, extents);
+        if (losses.hasLostLogEntries()) {
+            extents.spareUnknown();
+        }
         records.flush();
         records.close();
         if (Files.isDirectory(stateDirectory.stored())) {
@@ -156,6 +175,7 @@ public final class StateSalvage implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
+        sources.close();
         records.close();
         if (extents.opened != null) {
             extents.opened.close();
@@ -205,6 +225,23 @@ public final class StateSalvage implements AutoCloseable {
                 opened = resources.openExtents(directory.resolve(Replica.EXTENTS));
             }
             return opened;
+        }
+
+        /** Lost log entries may have created a volume, or held the first extents for a volume of another group. */
+        void spareUnknown() throws IOException {
+            ExtentReaper reaper =
+                    new ExtentReaper(open().notes(), resources.extentOptions(), resources.clock(), System::nanoTime);
+            open().forEachAfter(null, (key, at) -> {
+                try {
+                    if (records.get(Family.REFS, Keys.extent(key.volume(), key.high(), key.low())) == null) {
+                        reaper.spare(key, UNKNOWN_EXTENTS_GRACE);
+                    }
+                    return true;
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            });
+            open().notes().flush();
         }
 
         @Override

@@ -1,8 +1,6 @@
 package io.moorage.node.salvage;
 
-import com.google.common.collect.Range;
-import com.google.common.collect.RangeSet;
-import com.google.common.collect.TreeRangeSet;
+import com.google.protobuf.ByteString;
 import io.moorage.node.encryption.NodeKeys;
 import io.moorage.node.encryption.StoredRecords;
 import io.moorage.node.kv.Family;
@@ -10,6 +8,7 @@ import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.kv.Mirror;
 import io.moorage.node.kv.RocksResources;
+import io.moorage.node.store.KeyRanges;
 import io.moorage.node.store.Remains;
 import io.moorage.node.store.StateRepair;
 import io.moorage.node.store.record.Keys;
@@ -17,10 +16,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.EnumMap;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -39,7 +35,6 @@ import org.rocksdb.RocksDBException;
 @NullMarked
 public final class SalvagedRecords implements Remains, AutoCloseable {
     private static final byte[] FIRST = {};
-    private static final HexFormat HEX = HexFormat.of();
 
     private final ReadOnlyRocks whole;
     /** The state without the damaged tables. */
@@ -50,9 +45,8 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
     private final StoredRecords stored;
     private final KeyValueStore target;
     private final KeyValueStore doubtful;
-    private final boolean hasMirror;
-    /** Keys in hexadecimal, which sorts as their bytes do. */
-    private final Map<Family, RangeSet<String>> gaps = new EnumMap<>(Family.class);
+    private final List<Family> mirrored;
+    private final KeyRanges gaps = new KeyRanges();
 
     /**
      * Opens a damaged state, and verifies its tables.
@@ -71,7 +65,7 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
         try {
             blobs = new BlobFiles(state, doubtful);
             damaged = opened.tables().stream().filter(TableScan::isDamaged).toList();
-            hasMirror = hasMirror(opened);
+            mirrored = hasMirror(opened) ? familiesInMirror(opened) : List.of();
             stored = new StoredRecords(this::get, keys);
             pruned = opened.without(damaged, scratch);
         } catch (IOException | RuntimeException e) {
@@ -91,6 +85,17 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
                         || lastWrite(state, ReadOnlyRocks.MIRROR) >= lastWrite(state, Family.META.name()));
     }
 
+    private static List<Family> familiesInMirror(ReadOnlyRocks state) throws IOException {
+        try {
+            byte[] applied = state.get(ReadOnlyRocks.MIRROR, Mirror.key(Family.META, Keys.APPLIED));
+            return Arrays.equals(applied, state.get(ReadOnlyRocks.MIRROR, Mirror.completeAt()))
+                    ? Mirror.FAMILIES
+                    : Mirror.FORMER_FAMILIES;
+        } catch (RocksDBException e) {
+            throw new IOException("the disk gives different answers for the tables of the mirror: " + e.getMessage());
+        }
+    }
+
     /** Returns a sequence number of RocksDB; 0 if a compaction has removed them all. */
     private static long lastWrite(ReadOnlyRocks state, String family) {
         return state.tables().stream()
@@ -107,7 +112,7 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
                 continue;
             }
             copyAroundDamage(family);
-            if (hasMirror && Mirror.FAMILIES.contains(family)) {
+            if (mirrored.contains(family)) {
                 byte[] prefix = Mirror.key(family, FIRST);
                 require(
                         whole.scan(
@@ -117,7 +122,10 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
                                 (key, value) ->
                                         into(target, family).accept(Arrays.copyOfRange(key, 1, key.length), value)),
                         family);
-                gaps.remove(family);
+                gaps.remove(family, FIRST, Keys.END);
+                if (family == Family.META) {
+                    gaps.add(family, Keys.chunk(0, ByteString.EMPTY), Keys.chunk(Long.MAX_VALUE, ByteString.EMPTY));
+                }
             } else if (family == Family.META) {
                 require(
                         gaps(family, FIRST, Keys.END).stream()
@@ -134,11 +142,10 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
     }
 
     private void copyAroundDamage(Family family) {
-        BiConsumer<byte[], byte[]> gap =
-                (from, to) -> gapsOf(family).add(Range.closedOpen(HEX.formatHex(from), HEX.formatHex(to)));
+        BiConsumer<byte[], byte[]> gap = (from, to) -> gaps.add(family, from, to);
         BiConsumer<byte[], byte[]> storedGap = (first, last) -> {
             if (!stored.isPaged(family)) {
-                gap.accept(first, Arrays.copyOf(last, last.length + 1));
+                gap.accept(first, KeyRanges.successor(last));
             }
         };
         BiConsumer<byte[], byte[]> propose = (key, proposed) -> {
@@ -177,7 +184,9 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
 
     private byte @Nullable [] get(Family family, byte[] key) {
         try {
-            return hasMirror && Mirror.covers(family, key) && !damagedOf(family).isEmpty()
+            return mirrored.contains(family)
+                            && Mirror.covers(family, key)
+                            && !damagedOf(family).isEmpty()
                     ? whole.get(ReadOnlyRocks.MIRROR, Mirror.key(family, key))
                     : whole.get(family.name(), key);
         } catch (RocksDBException e) {
@@ -192,16 +201,18 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
                 .toList();
     }
 
-    private RangeSet<String> gapsOf(Family family) {
-        return gaps.computeIfAbsent(family, each -> TreeRangeSet.create());
+    @Override
+    public byte @Nullable [] read(Family family, byte[] key) {
+        if (stored.isPaged(family)) {
+            throw new StoreIoException("a page of " + family + " is damaged", null);
+        }
+        byte[] value = get(family, key);
+        return value == null ? null : stored.unseal(family, key, value);
     }
 
     @Override
     public List<Keys.Range> gaps(Family family, byte[] from, byte[] to) {
-        return gapsOf(family).subRangeSet(Range.closedOpen(HEX.formatHex(from), HEX.formatHex(to))).asRanges().stream()
-                .map(gap ->
-                        new Keys.Range(family, HEX.parseHex(gap.lowerEndpoint()), HEX.parseHex(gap.upperEndpoint())))
-                .toList();
+        return gaps.within(family, from, to);
     }
 
     @Override
@@ -246,8 +257,9 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
     }
 
     @Override
-    public boolean copyData(byte[] from, byte[] to) {
-        return whole.scan(Family.DATA.name(), from, to, into(target, Family.DATA));
+    public boolean scanData(byte[] from, byte[] to, BiConsumer<byte[], byte[]> visitor) {
+        return whole.scan(
+                Family.DATA.name(), from, to, (key, value) -> stored.decode(Family.DATA, key, value, visitor));
     }
 
     @Override

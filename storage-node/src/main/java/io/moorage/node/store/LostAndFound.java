@@ -1,7 +1,9 @@
 package io.moorage.node.store;
 
 import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.LinkedHashMultimap;
 import com.google.common.collect.ListMultimap;
+import com.google.common.collect.SetMultimap;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
@@ -35,6 +37,7 @@ public final class LostAndFound {
     public static final String PREFIX = "lost+found ";
 
     private static final int MAX_RANGES = 10;
+    private static final int MAX_CHANGES = 1000;
     private static final int MAX_SEARCHED_NAMES = 10_000;
     private static final int MAX_EXTENTS = 4000;
     /** Two such names fit into a file name of 255 bytes. */
@@ -44,6 +47,7 @@ public final class LostAndFound {
     private record Note(String text, String from, String to) {}
 
     private final ListMultimap<Long, Note> notes = ArrayListMultimap.create();
+    private final SetMultimap<Long, Note> changes = LinkedHashMultimap.create();
     private final Set<Long> lackingRecords = new HashSet<>();
     private final List<String> unnamed = new ArrayList<>();
     private long firstLostIndex = -1;
@@ -68,16 +72,49 @@ public final class LostAndFound {
                 + (unnamed.size() > MAX_RANGES ? ", and more" : "");
     }
 
-    /** Records that a log entry is lost. It may have changed any file. */
-    public void addLostLogEntry(long index) {
-        if (firstLostIndex < 0) {
-            firstLostIndex = index;
-            unnamed.add(lostChanges());
-        }
+    /** Records that the log is not replayed from this entry on. That may concern any file. */
+    void addLostLogEntry(long index) {
+        firstLostIndex = index;
+        unnamed.add(0, lostChanges());
+    }
+
+    public boolean hasLostLogEntries() {
+        return firstLostIndex >= 0;
     }
 
     private String lostChanges() {
-        return "some changes from log entry " + firstLostIndex + " on";
+        return "all changes from log entry " + firstLostIndex + " on";
+    }
+
+    /** Records what a command that is not replayed may have changed. The empty name stands for any file. */
+    void addLostChange(long volume, String what, String name) {
+        String coded = PercentCoding.encode(name);
+        changes.put(
+                volume,
+                changes.get(volume).size() < MAX_CHANGES
+                        ? new Note(what + " " + shown(coded, "any file"), coded, coded)
+                        : new Note("changes of more files", "", ""));
+    }
+
+    void addLostVolume(String name) {
+        unnamed.add("the new volume '" + PercentCoding.encode(name) + "'");
+    }
+
+    /** Adds the lost changes to {@link #describeUnnamed}, except for the names in encrypted volumes. */
+    public void describeChanges(List<Volume> volumes) {
+        for (Volume volume : volumes) {
+            changes.get(volume.getId()).stream()
+                    .map(note -> isSecret(volume) ? "changes" : "the " + note.text)
+                    .distinct()
+                    .limit(MAX_RANGES)
+                    .forEach(text ->
+                            unnamed.add(text + " in volume '" + volume.getSpec().getName() + "'"));
+        }
+    }
+
+    /** Descriptions go to logs, which must not have the names of an encrypted volume. */
+    private static boolean isSecret(Volume volume) {
+        return volume.getSpec().getForm().getKeyGeneration() > 0;
     }
 
     void addLostExtentRecords(long volume) {
@@ -100,9 +137,7 @@ public final class LostAndFound {
             String to = nameOf(gaps.get(i + 1 == ranges ? gaps.size() - 1 : i).to());
             Note note = new Note(what + " from " + shown(from, "the first") + " to " + shown(to, "the last"), from, to);
             notes.put(volume.getId(), note);
-            // This text goes to logs, which must not have the names of an encrypted volume.
-            boolean isSecret = volume.getSpec().getForm().getKeyGeneration() > 0;
-            unnamed.add("some " + (isSecret ? what : note.text) + " in volume '"
+            unnamed.add("some " + (isSecret(volume) ? what : note.text) + " in volume '"
                     + volume.getSpec().getName() + "'");
         }
     }
@@ -125,6 +160,11 @@ public final class LostAndFound {
         for (Volume volume : StateRepair.volumes(store)) {
             hasNotes |= new Writer(store, new VolumeState(volume)).run(extents);
         }
+        if (hasLostLogEntries()) {
+            long timeMs = GroupStore.Position.parse(store.get(Family.META, Keys.APPLIED))
+                    .timeMs();
+            HeldExtents.owners(store).forEach(owner -> ReferenceRepair.holdAgain(store, extents, owner, timeMs));
+        }
         return hasNotes;
     }
 
@@ -144,8 +184,12 @@ public final class LostAndFound {
 
         boolean run(Remains.Extents extents) {
             notes.get(volume.id).forEach(note -> put(note.text, note));
+            if (volume.cloning != null) {
+                notes.get(volume.cloning.getSourceId()).forEach(note -> put(note.text, note));
+            }
             if (firstLostIndex >= 0) {
                 put(lostChanges(), new Note("", "", ""));
+                changes.get(volume.id).forEach(note -> put(note.text, note));
             }
             if (firstLostIndex >= 0 || lackingRecords.contains(volume.id)) {
                 extents.forEach(volume.id, this::adopt);

@@ -18,6 +18,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -35,6 +36,7 @@ final class NameRepair {
             ChangeKind.CHANGE_KIND_DELETED, ChangeKind.CHANGE_KIND_EXPIRED, ChangeKind.CHANGE_KIND_RENAMED_FROM);
 
     private final KeyValueStore store;
+    private final CertainRecords certain;
     private final Remains remains;
     private final KeyValueStore doubtful;
     private final Volume volume;
@@ -47,8 +49,10 @@ final class NameRepair {
 
     private boolean hasGuessed;
 
-    NameRepair(KeyValueStore store, Remains remains, Volume volume, GroupStore.Position position) {
+    NameRepair(
+            KeyValueStore store, CertainRecords certain, Remains remains, Volume volume, GroupStore.Position position) {
         this.store = store;
+        this.certain = certain;
         this.remains = remains;
         this.doubtful = remains.doubtful();
         this.volume = volume;
@@ -82,12 +86,15 @@ final class NameRepair {
         }
         if (remains.isHit(Family.HISTORY, id) && count(Family.HISTORY) != usage.getHistoryEntries()) {
             // These records never change, and no retained state sees one that a sweep has deleted.
-            forEachDoubtful(Family.HISTORY, (key, value) -> store.put(Family.HISTORY, key, value));
+            forEachDoubtful(Family.HISTORY, (key, value) -> certain.guess(Family.HISTORY, key, value));
             incomplete.add(Family.HISTORY);
         }
         if (remains.isHit(Family.PINS, id)) {
             incomplete.add(Family.PINS);
         }
+        Stream.of(Family.HEAD, Family.VERSIONS, Family.HISTORY)
+                .filter(family -> !incomplete.contains(family))
+                .forEach(family -> certain.markComplete(family, id));
         return incomplete;
     }
 
@@ -115,7 +122,7 @@ final class NameRepair {
             if (Arrays.compareUnsigned(key, Keys.visibleFrom(id)) < 0) {
                 // The feed does not follow hidden entries. A clone's note that it has taken a key is never revoked.
                 if (volume.hasCopying() && !StateRepair.isEntry(Family.HEAD, key)) {
-                    store.put(Family.HEAD, key, value);
+                    certain.guess(Family.HEAD, key, value);
                 }
                 return;
             }
@@ -124,10 +131,10 @@ final class NameRepair {
             if (noted != null) {
                 Change last = parseChange(noted);
                 if (last.getVersion() <= known && !DELETIONS.contains(last.getKind())) {
-                    store.put(Family.HEAD, key, value);
+                    certain.guess(Family.HEAD, key, value);
                 }
             } else if (horizon <= known) {
-                store.put(Family.HEAD, key, value);
+                certain.guess(Family.HEAD, key, value);
             } else {
                 hasGuessed = true;
                 putLost(
@@ -155,7 +162,7 @@ final class NameRepair {
                 .setModifiedAtMs(change.getTimeMs())
                 .setLeaseId(change.getLeaseId())
                 .setVersioned(volume.getSpec().getVersioning() == VersioningState.VERSIONING_STATE_ENABLED);
-        store.put(
+        certain.guess(
                 Family.HEAD,
                 key,
                 (entry.getKind() == EntryKind.ENTRY_KIND_DIRECTORY
@@ -171,17 +178,17 @@ final class NameRepair {
             if (version > horizon
                     && ApplyContext.parseEntry(value).getVersioned()
                     && (current == null || ApplyContext.parseEntry(current).getVersion() > version)) {
-                store.put(Family.VERSIONS, key, value);
+                certain.guess(Family.VERSIONS, key, value);
             }
         });
         forEach(store, Family.VERSIONS, (record, value) -> {
             byte[] key = Keys.keyBytesOfEntry(Keys.entryOfVersion(record));
             if (Keys.versionOf(record) == 0) {
                 if (store.get(Family.VERSIONS, Keys.version(id, key, Longs.fromByteArray(value))) == null) {
-                    store.delete(Family.VERSIONS, record);
+                    certain.guess(Family.VERSIONS, record, null);
                 }
             } else if (!ApplyContext.parseEntry(value).getVersioned()) {
-                store.put(Family.VERSIONS, Keys.nullVersion(id, key), Longs.toByteArray(Keys.versionOf(record)));
+                certain.guess(Family.VERSIONS, Keys.nullVersion(id, key), Longs.toByteArray(Keys.versionOf(record)));
             }
         });
     }
@@ -196,7 +203,7 @@ final class NameRepair {
     }
 
     private boolean isUnknown(Family family, byte[] key) {
-        return remains.isHit(family, key, Arrays.copyOf(key, key.length + 1)) && store.get(family, key) == null;
+        return remains.isHit(family, key, KeyRanges.successor(key)) && store.get(family, key) == null;
     }
 
     private long count(Family family) {

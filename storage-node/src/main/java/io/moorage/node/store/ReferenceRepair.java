@@ -26,14 +26,21 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class ReferenceRepair {
     private final KeyValueStore store;
+    private final CertainRecords certain;
     private final Remains remains;
     private final Remains.Extents extents;
     private final Map<Long, VolumeState> volumes;
     private long lostContents;
 
     /** The counters of the volumes must be 0. */
-    ReferenceRepair(KeyValueStore store, Remains remains, Remains.Extents extents, Map<Long, VolumeState> volumes) {
+    ReferenceRepair(
+            KeyValueStore store,
+            CertainRecords certain,
+            Remains remains,
+            Remains.Extents extents,
+            Map<Long, VolumeState> volumes) {
         this.store = store;
+        this.certain = certain;
         this.remains = remains;
         this.extents = extents;
         this.volumes = volumes;
@@ -136,10 +143,10 @@ final class ReferenceRepair {
     private byte @Nullable [] findInline(VolumeState volume, Extent extent) {
         Predicate<byte[]> isRight =
                 bytes -> bytes.length == extent.getStoredLength() && Crc32c.of(bytes) == extent.getCrc32C();
-        byte[] own = remains.findData(key(volume.id, extent), isRight);
+        byte[] own = certain.findData(key(volume.id, extent), isRight);
         return own != null || volume.cloning == null
                 ? own
-                : remains.findData(key(volume.cloning.getSourceId(), extent), isRight);
+                : certain.findData(key(volume.cloning.getSourceId(), extent), isRight);
     }
 
     private boolean increment(byte[] key) {
@@ -162,7 +169,7 @@ final class ReferenceRepair {
         }
         HeldExtents.owners(store).stream()
                 .filter(owner -> remains.isHit(Family.REFS, owner.getId()))
-                .forEach(owner -> holdAgain(owner, timeMs));
+                .forEach(owner -> holdAgain(store, extents, owner, timeMs));
     }
 
     private void countExtent(VolumeState volume, byte[] key, ExtentRecord record) {
@@ -170,7 +177,7 @@ final class ReferenceRepair {
         if (record.place() != null) {
             volume.placements.add(record.place().getGroupId(), 1, record.length());
         }
-        byte[] readTime = remains.findData(key, bytes -> bytes.length == Long.BYTES);
+        byte[] readTime = certain.findData(key, bytes -> bytes.length == Long.BYTES);
         if (readTime != null) {
             store.put(Family.DATA, key, readTime);
         }
@@ -202,7 +209,7 @@ final class ReferenceRepair {
     }
 
     /** Holds all stored extents of another group's volume as if they were new. The audit then asks that group which of them it needs. */
-    private void holdAgain(ExtentOwner owner, long timeMs) {
+    static void holdAgain(KeyValueStore store, Remains.Extents extents, ExtentOwner owner, long timeMs) {
         extents.forEach(owner.getId(), extent -> {
             byte[] key = Keys.extent(owner.getId(), extent.idHigh(), extent.idLow());
             if (store.get(Family.REFS, key) == null) {

@@ -6,6 +6,7 @@ import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.record.Keys;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
@@ -35,8 +36,15 @@ public interface Remains {
     /** Returns any value that a key of DATA has had and that passes the check, the present one first; null if there is none. */
     byte @Nullable [] findData(byte[] key, Predicate<byte[]> check);
 
-    /** Copies a range of DATA to the new state. Returns false if the copy is incomplete. */
-    boolean copyData(byte[] from, byte[] to);
+    /**
+     * Looks up a key of DATA, or one within a gap, in the damaged state. Returns null if it is certain that there is no such key.
+     *
+     * @throws KeyValueStore.StoreIoException if the answer depends on damaged bytes
+     */
+    byte @Nullable [] read(Family family, byte[] key);
+
+    /** Visits a range of DATA. Returns false if damage has ended the visit. */
+    boolean scanData(byte[] from, byte[] to, BiConsumer<byte[], byte[]> visitor);
 
     /** The extents in the replica's extent files. */
     interface Extents {

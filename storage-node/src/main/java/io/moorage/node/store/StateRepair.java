@@ -27,27 +27,36 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Makes the salvaged records of a group's only copy a consistent state, on which every command works. The entries are the truth:
  * counters, references, the keys of leases and the tree of a mountable volume are derived from them anew. It runs outside the log, so
- * members that join later must copy the state. Not thread-safe.
+ * members that join later must copy the state.
+ *
+ * <p>The {@link LogReplay} runs between {@link #begin} and {@link #finish}, because repaired records would change the effect of commands.
+ * Not thread-safe.
  */
 @NullMarked
 public final class StateRepair {
     /** For a lease whose record is lost. It errs on the long side, because an early end would break the holder's lock. */
     private static final long UNKNOWN_TTL_MS = 3_600_000;
 
+    /** Exceeds the number of file ids that lost log entries have given out. Running mounts may still use those ids. */
+    private static final int SKIPPED_FILE_IDS = 1 << 28;
+
     private final KeyValueStore store;
+    private final CertainRecords certain;
     private final Remains remains;
     private final LostAndFound losses;
-    private final GroupStore.Position position;
+    private GroupStore.Position position;
     private final Map<Long, VolumeState> volumes = new TreeMap<>();
     private final ReferenceRepair references;
 
-    /** The store has the certain records of all families but DATA. */
-    public StateRepair(KeyValueStore store, Remains remains, Remains.Extents extents, LostAndFound losses) {
+    /** The store has the certain records of all families but DATA, and the scratch store is empty. */
+    public StateRepair(
+            KeyValueStore store, KeyValueStore scratch, Remains remains, Remains.Extents extents, LostAndFound losses) {
         this.store = store;
+        this.certain = new CertainRecords(store, remains, scratch);
         this.remains = remains;
         this.losses = losses;
         this.position = GroupStore.Position.parse(store.get(Family.META, Keys.APPLIED));
-        this.references = new ReferenceRepair(store, remains, extents, volumes);
+        this.references = new ReferenceRepair(store, certain, remains, extents, volumes);
     }
 
     public static List<Volume> volumes(KeyValueStore store) {
@@ -56,15 +65,31 @@ public final class StateRepair {
         }
     }
 
-    /** Returns whether an entry has {@link LostContent}. */
-    public boolean run() {
+    /** Finds out which names are lost. Returns the store on which the log can be replayed. */
+    public KeyValueStore begin() {
+        Optional<ImportProgress> arriving = VolumeImport.progress(store);
+        if (arriving.isPresent()) {
+            long id = arriving.get().getVolumeId();
+            requireWholeArrival(Stream.of(Family.values()).noneMatch(family -> remains.isHit(family, id)));
+            return certain;
+        }
+        for (Volume volume : volumes(store)) {
+            for (Family family : new NameRepair(store, certain, remains, volume, position).run()) {
+                losses.addLostNames(volume, remains.gaps(family, Keys.from(volume.getId()), Keys.to(volume.getId())));
+            }
+        }
+        return certain;
+    }
+
+    /** Derives all other records from the entries. Returns whether an entry has {@link LostContent}. */
+    public boolean finish() {
+        position = GroupStore.Position.parse(store.get(Family.META, Keys.APPLIED));
         if (remains.isHit(Family.SESSIONS, new byte[0], Keys.END)) {
             // A client without a session is told that the outcome of its retry is unknown.
             deleteAll(Family.SESSIONS, new byte[0], Keys.END);
         }
-        Optional<ImportProgress> arriving = VolumeImport.progress(store);
-        if (arriving.isPresent()) {
-            copyArriving(arriving.get().getVolumeId());
+        if (VolumeImport.progress(store).isPresent()) {
+            requireWholeArrival(certain.copyData(new byte[0], Keys.END));
             return false;
         }
         List<Volume> before = volumes(store);
@@ -83,9 +108,8 @@ public final class StateRepair {
     }
 
     /** A group that a volume migrates to has nothing else. Half a volume cannot be counted, and its former group still has all of it. */
-    private void copyArriving(long volume) {
-        if (!remains.copyData(new byte[0], Keys.END)
-                || Stream.of(Family.values()).anyMatch(family -> remains.isHit(family, volume))) {
+    private static void requireWholeArrival(boolean isWhole) {
+        if (!isWhole) {
             throw new StoreIoException("records of a volume that migrates to this group are damaged", null);
         }
     }
@@ -116,10 +140,12 @@ public final class StateRepair {
     private void repair(Volume former) {
         VolumeState volume = stateOf(former);
         long id = volume.id;
-        for (Family family : new NameRepair(store, remains, former, position).run()) {
-            losses.addLostNames(former, remains.gaps(family, Keys.from(id), Keys.to(id)));
+        if (losses.hasLostLogEntries() && volume.tree != null) {
+            FileIndex.reserve(volume, SKIPPED_FILE_IDS);
         }
-        boolean[] isChanged = {remains.isHit(Family.HEAD, id) || remains.isHit(Family.LEASES, id)};
+        boolean[] isChanged = {
+            losses.hasLostLogEntries() || remains.isHit(Family.HEAD, id) || remains.isHit(Family.LEASES, id)
+        };
         for (Family family : List.of(Family.HEAD, Family.VERSIONS, Family.HISTORY)) {
             store.forEach(
                     family,
@@ -128,7 +154,7 @@ public final class StateRepair {
                     (key, value) -> isChanged[0] |= isEntry(family, key) && count(volume, family, key, value));
         }
         if (isChanged[0]
-                || (volume.tree != null && !remains.copyData(Keys.fragmented(id, 0), Keys.afterLinkTags(id)))) {
+                || (volume.tree != null && !certain.copyData(Keys.fragmented(id, 0), Keys.afterLinkTags(id)))) {
             restartTree(volume);
             repairLeases(id);
         }
@@ -253,7 +279,7 @@ public final class StateRepair {
     private void repairFeed(VolumeState volume) {
         byte[] from = Keys.feedValues(volume.id, 0);
         byte[] to = Keys.feedValues(volume.id + 1, 0);
-        if (remains.isHit(Family.CHANGES, volume.id)) {
+        if (losses.hasLostLogEntries() || remains.isHit(Family.CHANGES, volume.id)) {
             deleteAll(Family.CHANGES, Keys.from(volume.id), Keys.to(volume.id));
             deleteAll(Family.META, from, to);
             volume.feed.horizon = position.version();
@@ -271,7 +297,7 @@ public final class StateRepair {
                 byte[] key = Keys.extent(volume.id, high, low);
                 // A doubtful record may refer to the value again, and then the feed must not delete it.
                 byte[] value = store.get(Family.DATA, key) == null
-                        ? remains.findData(key, bytes -> bytes.length == length)
+                        ? certain.findData(key, bytes -> bytes.length == length)
                         : null;
                 if (value == null) {
                     volume.feed.heldBytes -= length;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.jna.NativeLibrary;
 import com.sun.jna.Platform;
+import io.moorage.node.kv.RocksKeyValueStore;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -40,7 +41,7 @@ class DiskTest {
     @ParameterizedTest
     @ValueSource(strings = {"de", "ja"})
     @EnabledOnOs(OS.LINUX)
-    void aFullDiskOrQuotaIsRecognizedInTheLanguageOfTheProcess(String language) throws Exception {
+    void aFullDiskOrAMissingFileIsRecognizedInTheLanguageOfTheProcess(String language) throws Exception {
         ProcessBuilder builder = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
@@ -54,7 +55,14 @@ class DiskTest {
         Process process = builder.start();
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).as(output).isZero();
-        assertThat(output).contains("write true", "ENOSPC true", "EDQUOT true", "EIO false");
+        assertThat(output)
+                .contains(
+                        "write true",
+                        "ENOSPC true",
+                        "EDQUOT true",
+                        "EIO false",
+                        "ENOENT is damage: true",
+                        "EMFILE is damage: false");
     }
 
     /** Prints how errors of the system are classified. */
@@ -70,6 +78,10 @@ class DiskTest {
             print("ENOSPC", error(28));
             print("EDQUOT", error(122));
             print("EIO", error(5));
+            System.out.println(
+                    "ENOENT is damage: " + RocksKeyValueStore.isDamage(new RocksDBException(error(2).getMessage())));
+            System.out.println("EMFILE is damage: "
+                    + RocksKeyValueStore.isDamage(new RocksDBException(error(24).getMessage())));
         }
 
         private static IOException error(int number) {

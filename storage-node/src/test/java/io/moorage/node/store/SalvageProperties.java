@@ -3,6 +3,8 @@ package io.moorage.node.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.encryption.SealedStore;
@@ -46,6 +48,8 @@ import io.moorage.protocol.v1.Result;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -54,24 +58,37 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 import org.jspecify.annotations.NullMarked;
 
-/** Damages one file of a state whose log is gone, salvages it, and compares the result with the undamaged state in memory. */
+/** Damages one file of a state, salvages it with the end of its log, and compares the result with the undamaged state in memory. */
 @NullMarked
 class SalvageProperties {
     private static final UUID GROUP = new UUID(0, 1);
 
-    @Property(tries = 4, seed = "1", shrinking = ShrinkingMode.OFF)
+    @Property(tries = 3, seed = "1", shrinking = ShrinkingMode.OFF)
     void everyFileIsRightOrNamedAndTheStateWorksOn(@ForAll long seed) throws IOException {
+        run(seed, false);
+    }
+
+    @Property(tries = 3, seed = "1", shrinking = ShrinkingMode.OFF)
+    void unflushedCommandsHaveTheirOriginalEffectOrAreNamed(@ForAll long seed) throws IOException {
+        run(seed, true);
+    }
+
+    private static void run(long seed, boolean hasTail) throws IOException {
         Path directory = Files.createTempDirectory("salvage");
         try (RocksResources rocks = new RocksResources(8 << 20, 32 << 20);
                 PeerClient peers = new PeerClient(null)) {
-            new Trial(seed, directory, TestReplicaResources.of(rocks, peers, directory)).run();
+            new Trial(seed, hasTail, directory, TestReplicaResources.of(rocks, peers, directory)).run();
         } finally {
             DurableFiles.deleteTree(directory);
         }
@@ -83,17 +100,32 @@ class SalvageProperties {
         private final Path state;
         private final ReplicaResources resources;
         private final TreeSimulation tree;
-        private final TreeStore model;
+        private final boolean hasTail;
+        private final int pageFanOut;
+        private final TreeStore original;
+
+        /** The original, up to the first log entry that the salvage has reported as lost. */
+        private TreeStore model;
+
+        private int flushedEntries;
+        private long bulk;
         private String damage = "";
         private int unreadable;
 
-        Trial(long seed, Path directory, ReplicaResources resources) {
+        /** Whether the state has a second copy of all that was damaged. */
+        private boolean isCopied;
+
+        Trial(long seed, boolean hasTail, Path directory, ReplicaResources resources) {
             this.random = new Random(seed * 0x9E3779B97F4A7C15L);
             this.directory = directory;
             this.state = directory.resolve("state");
             this.resources = resources;
-            this.tree = new TreeSimulation(seed, true, 4, StoreFormat.NEWEST);
-            this.model = tree.group;
+            this.hasTail = hasTail;
+            // A replay uses the real fan-out.
+            this.pageFanOut = hasTail ? ExtentPages.FAN_OUT : 4;
+            this.tree = new TreeSimulation(seed, true, pageFanOut, StoreFormat.NEWEST);
+            this.original = tree.group;
+            this.model = original;
         }
 
         void run() throws IOException {
@@ -108,7 +140,19 @@ class SalvageProperties {
                                         .setRing(KeyRing.newBuilder().setActiveId(key.id()))
                                         .build());
             }
-            fill();
+            MixedCommands mixed = new MixedCommands(model, random);
+            fill(mixed);
+            flushedEntries = model.log.size();
+            Map<Long, Long> extents = new TreeMap<>(model.ownersOfExtents);
+            for (int i = 0; hasTail && i < 90; i++) {
+                switch (random.nextInt(5)) {
+                    case 0 -> model.apply(bulk, change());
+                    case 1, 2 -> tree.step();
+                    default -> mixed.step();
+                }
+                extents.putAll(model.ownersOfExtents);
+            }
+            storeExtents(extents);
             Path whole = Files.move(state, directory.resolve("whole"));
             for (int i = 0; i < 8; i++) {
                 Files.createDirectory(state);
@@ -124,7 +168,9 @@ class SalvageProperties {
 
         private void salvage() throws IOException {
             unreadable = 0;
-            boolean areAllNamed;
+            int end = original.log.size() - 1;
+            int gap = hasTail && random.nextInt(3) == 0 ? random.nextInt(flushedEntries, end + 1) : -1;
+            String loss;
             try (ReplicaData data = new ReplicaData(GROUP, directory, resources)) {
                 new Manifest(state).mend();
                 try (StateSalvage interrupted = data.beginSalvage()) {
@@ -134,40 +180,103 @@ class SalvageProperties {
                 }
                 try (StateSalvage salvage = data.beginSalvage()) {
                     salvage.copyRecords();
-                    areAllNamed = salvage.losses().describeUnnamed().isEmpty();
+                    for (int index = flushedEntries; index <= end; index++) {
+                        if (index != gap) {
+                            salvage.apply(
+                                    1,
+                                    index,
+                                    ByteBuffer.wrap(original.log.get(index).toByteArray()));
+                        }
+                    }
+                    loss = salvage.repair(end, true);
                     salvage.commit(Files.createDirectory(directory.resolve("aside")));
                 }
             }
             assertThat(directory.resolve("aside/state")).isNotEmptyDirectory();
-            try (GroupStore salvaged = new GroupStore(open(), 4)) {
-                assertThat(salvaged.position()).as(damage).isEqualTo(model.store.position());
+            boolean areAllNamed = !loss.contains("some ");
+            Matcher stop = Pattern.compile("from log entry (\\d+) on").matcher(loss);
+            int replayed = stop.find() ? Integer.parseInt(stop.group(1)) : end + 1;
+            damage += ", gap " + gap + ": " + loss;
+            assertThat(replayed).as(damage).isBetween(flushedEntries, gap < 0 ? end + 1 : gap);
+            if (isCopied) {
+                assertThat(replayed).as(damage).isEqualTo(gap < 0 ? end + 1 : gap);
+            }
+            model = new TreeStore(pageFanOut);
+            model.uploaded.addAll(original.uploaded);
+            original.log.subList(0, replayed).forEach(batch -> model.apply(batch.toBuilder()));
+            try (GroupStore salvaged = new GroupStore(open(), pageFanOut)) {
+                // The hash covers each record that a command has written, and each result.
+                assertThat(salvaged.position().hash())
+                        .as(damage)
+                        .isEqualTo(model.store.position().hash());
+                assertThat(salvaged.position().index()).isEqualTo(end);
                 try (StoreView before = model.store.view();
                         StoreView after = salvaged.view()) {
                     for (Volume volume : live(before)) {
                         compare(before, after, volume.getId(), 0, areAllNamed);
+                        if (replayed <= end) {
+                            assertLostChangesAreNamed(before, after, volume.getId(), gap);
+                        }
                         before.snapshots(volume.getId())
                                 .forEach(pin -> compare(before, after, volume.getId(), pin.getVersion(), areAllNamed));
                     }
                     before.forEachExtent(extent -> {
-                        assertThat(after.isReferenced(extent.volumeId(), extent.idHigh(), extent.idLow()))
+                        // The extent of another group has no bytes here.
+                        assertThat(extent.volumeId() < 0
+                                        || after.isReferenced(extent.volumeId(), extent.idHigh(), extent.idLow()))
                                 .as(damage)
                                 .isTrue();
                         return true;
                     });
                 }
-                if (!damage.contains(".sst") && !damage.contains(".blob")) {
+                if (isCopied) {
                     assertThat(unreadable).as(damage).isZero();
                 }
                 if (damage.contains(".blob") && resources.keys().active(GROUP).isEmpty()) {
                     assertThat(areAllNamed).isTrue();
                     // One content, which a clone and a snapshot may share.
-                    assertThat(unreadable <= 3 || !damage.startsWith("flip"))
+                    assertThat(unreadable <= 3 || hasTail || !damage.startsWith("flip"))
                             .as(damage)
                             .isTrue();
                 }
 
                 workOn(salvaged);
             }
+        }
+
+        /** Nothing can name the files of a missing entry. A key that outlives its lease is not lost. */
+        private void assertLostChangesAreNamed(StoreView before, StoreView after, long volume, int gap) {
+            Collection<Entry> present = TreeStore.entries(after, volume, 0).values();
+            assertThat(present).anyMatch(note -> note.getKey().contains("all changes from log entry"));
+            List<String> named = present.stream()
+                    .filter(note -> note.getKey().contains(": change of "))
+                    .map(note -> PercentCoding.decode(note.getMetadata(0).getValue()))
+                    .toList();
+            try (StoreView last = original.store.view()) {
+                if (after.volume(volume).orElseThrow().hasTree()) {
+                    assertThat(after.volume(volume).orElseThrow().getTree().getNextFileId())
+                            .as("mounts still use the ids of lost files")
+                            .isGreaterThanOrEqualTo(
+                                    last.volume(volume).orElseThrow().getTree().getNextFileId());
+                }
+                Map<String, ByteString> kept = files(model, before, volume);
+                Map<String, ByteString> acknowledged = files(original, last, volume);
+                for (String key : Sets.union(kept.keySet(), acknowledged.keySet())) {
+                    if (gap < 0
+                            && !key.startsWith("leased-")
+                            && !Objects.equals(kept.get(key), acknowledged.get(key))) {
+                        assertThat(named)
+                                .as("%s: %s", damage, key)
+                                .anyMatch(name -> key.startsWith(name) || key.contains("/" + name));
+                    }
+                }
+            }
+        }
+
+        private static Map<String, ByteString> files(TreeStore group, StoreView view, long volume) {
+            return Maps.transformValues(
+                    Maps.filterKeys(TreeStore.entries(view, volume, 0), key -> !key.endsWith("/")),
+                    entry -> group.content(view, volume, entry));
         }
 
         private KeyValueStore open() throws IOException {
@@ -180,15 +289,17 @@ class SalvageProperties {
         }
 
         /** Writes three generations of tables, in which later ones replace and delete records of earlier ones. */
-        private void fill() throws IOException {
+        private void fill(MixedCommands mixed) throws IOException {
             for (int i = 0; i < 30; i++) {
                 tree.step();
+                mixed.step();
             }
             long volume = model.create(VolumeSpec.newBuilder()
                     .setName("bulk")
                     .setVersioningValue(random.nextInt(2))
                     .setMountable(random.nextBoolean())
                     .setChanges(ChangeRetention.newBuilder().setMaxCount(random.nextBoolean() ? 0 : 100)));
+            bulk = volume;
             try (KeyValueStore disk = open()) {
                 for (int count : new int[] {500, 100, 30}) {
                     CommandBatch.Builder batch = CommandBatch.newBuilder();
@@ -214,11 +325,12 @@ class SalvageProperties {
                                 .getId();
                         model.apply(clone, SingleVolume.continueClone(clone, 1000));
                     }
+                    tree.step();
+                    mixed.step();
                     flush(disk);
                 }
             }
             new Manifest(state).updateCopy();
-            storeExtents();
         }
 
         private Command.Builder change() {
@@ -262,7 +374,7 @@ class SalvageProperties {
             disk.flush();
         }
 
-        private void storeExtents() throws IOException {
+        private void storeExtents(Map<Long, Long> owners) throws IOException {
             try (ExtentStore extents = ExtentStore.open(
                     directory.resolve(Replica.EXTENTS),
                     resources.extentOptions(),
@@ -270,7 +382,8 @@ class SalvageProperties {
                     Runnable::run,
                     (file, channel) -> {},
                     resources.rocks())) {
-                for (Map.Entry<Long, Long> extent : model.ownersOfExtents.entrySet()) {
+                for (Map.Entry<Long, Long> extent :
+                        Maps.filterValues(owners, owner -> owner >= 0).entrySet()) {
                     ByteString bytes = model.uploaded.get(extent.getKey().intValue() - 1);
                     ExtentWriter writer =
                             extents.create(new ExtentKey(extent.getValue(), extent.getKey(), 1L << 40), bytes.size());
@@ -291,6 +404,10 @@ class SalvageProperties {
             // Larger files are hit more often.
             Path file = files.get(Math.max(random.nextInt(files.size()), random.nextInt(files.size())));
             byte[] bytes = Files.readAllBytes(file);
+            isCopied = !kind.startsWith(".")
+                    || Pattern.compile("name(LEASES|SESSIONS|PINS|default)")
+                            .matcher(new String(bytes, StandardCharsets.ISO_8859_1))
+                            .find();
             int at = (int) (random.nextDouble() * bytes.length);
             String how = List.of("flip", "flip", "zero", "cut", "delete").get(random.nextInt(5));
             damage = how + " " + file.getFileName() + " at " + at + " of " + bytes.length;
@@ -308,16 +425,16 @@ class SalvageProperties {
             Map<String, Entry> expected = TreeStore.entries(before, volume, asOf);
             Collection<Entry> present = TreeStore.entries(after, volume, 0).values();
             TreeStore.entries(after, volume, asOf).forEach((key, entry) -> {
-                Entry original = expected.remove(key);
+                Entry former = expected.remove(key);
                 if (isUnreadable(after, volume, entry)) {
-                    unreadable++;
+                    unreadable += key.startsWith(LostAndFound.PREFIX) ? 0 : 1;
                     assertThatThrownBy(() -> model.content(after, volume, entry))
                             .isInstanceOf(LostContent.class);
                 } else if (entry.getKind() == EntryKind.ENTRY_KIND_FILE) {
-                    assertThat(original).as("%s: %s has come back", damage, key).isNotNull();
+                    assertThat(former).as("%s: %s has come back", damage, key).isNotNull();
                     assertThat(model.content(after, volume, entry))
                             .as("%s: %s", damage, key)
-                            .isEqualTo(model.content(before, volume, original));
+                            .isEqualTo(model.content(before, volume, former));
                 }
             });
             for (String key : expected.keySet()) {
@@ -329,7 +446,7 @@ class SalvageProperties {
         }
 
         private static boolean names(Entry note, String key) {
-            if (!note.getKey().startsWith(LostAndFound.PREFIX) || note.getMetadataCount() == 0) {
+            if (!note.getKey().startsWith(LostAndFound.PREFIX) || !note.getKey().contains(" to ")) {
                 return false;
             }
             String to = PercentCoding.decode(note.getMetadata(1).getValue());
@@ -349,7 +466,7 @@ class SalvageProperties {
                 for (Volume volume : live(view)) {
                     long id = volume.getId();
                     TreeStore.entries(view, id, 0).forEach((key, entry) -> {
-                        if (isUnreadable(view, id, entry)) {
+                        if (isUnreadable(view, id, entry) && !key.startsWith("held/")) {
                             Result appended = apply(
                                     store,
                                     id,

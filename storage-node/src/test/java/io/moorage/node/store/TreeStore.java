@@ -51,6 +51,8 @@ final class TreeStore {
     /** Of all results so far. */
     long hash;
 
+    final List<CommandBatch> log = new ArrayList<>();
+
     private final MemoryKeyValueStore restarted;
     final List<ByteString> uploaded = new ArrayList<>();
     private final int pageFanOut;
@@ -94,6 +96,7 @@ final class TreeStore {
         CommandBatch batch = commands.setTimestampMs(Math.max(commands.getTimestampMs(), 10 * index))
                 .build();
         GroupStore.ApplyOutcome outcome = store.apply(1, index, batch);
+        log.add(batch);
         twin = index % 7 == 0 ? new GroupStore(restarted, pageFanOut) : twin;
         twin.apply(1, index, batch);
         assertThat(twin.position()).isEqualTo(store.position());

@@ -171,6 +171,9 @@ final class GroupStateMachine extends BaseStateMachine {
                 proposed.applied(outcome.results());
             }
         } catch (RuntimeException | IOException e) {
+            if (proposed != null) {
+                replica.stateDamage().setFirstUnanswered(entry.getIndex());
+            }
             replica.halt("log entry " + entry.getIndex() + " cannot be applied: " + Reasons.of(e), e);
             if (isClosing()) {
                 return skipped(entry.getIndex());

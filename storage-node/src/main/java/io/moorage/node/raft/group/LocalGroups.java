@@ -56,6 +56,9 @@ public final class LocalGroups implements AutoCloseable {
     /** Closed here, because Ratis does not close a state machine that it has not initialized. */
     private final Map<UUID, ReplicaData> data = new ConcurrentHashMap<>();
 
+    /** Passes the log index at which a replica has halted on to its salvage. */
+    private final Map<UUID, Long> firstUnanswered = new ConcurrentHashMap<>();
+
     private final ScheduledThreadPoolExecutor timer =
             new ScheduledThreadPoolExecutor(1, DaemonThreads.named("proposer-timer"));
     private volatile RatisClient client;
@@ -79,7 +82,11 @@ public final class LocalGroups implements AutoCloseable {
 
     /** Returns the data of a closed replica for a check. If the group is added next, it takes over what the check has left open. */
     public ReplicaData dataOf(UUID group) {
-        return data.computeIfAbsent(group, id -> new ReplicaData(id, directory.group(id), resources));
+        return data.computeIfAbsent(group, id -> {
+            ReplicaData opened = new ReplicaData(id, directory.group(id), resources);
+            Optional.ofNullable(firstUnanswered.remove(id)).ifPresent(opened.damage()::setFirstUnanswered);
+            return opened;
+        });
     }
 
     /** Adds a group. Ratis calls this when it opens the group's log. */
@@ -196,7 +203,12 @@ public final class LocalGroups implements AutoCloseable {
     }
 
     private void closeData(UUID group) {
-        Optional.ofNullable(data.remove(group)).ifPresent(ReplicaData::close);
+        Optional.ofNullable(data.remove(group)).ifPresent(closed -> {
+            closed.close();
+            if (closed.damage().firstUnanswered() != Long.MAX_VALUE) {
+                firstUnanswered.put(group, closed.damage().firstUnanswered());
+            }
+        });
     }
 
     /** Ratis does not close the state machine of a division that failed. Closing it twice does no harm. */

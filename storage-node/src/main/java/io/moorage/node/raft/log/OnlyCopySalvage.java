@@ -69,8 +69,13 @@ final class OnlyCopySalvage {
         boolean isEndKnown = recordedEnd >= 0 || isWhole || (hasEnd && last[0] == end);
         if (!isStateSound || !isEndKnown || log.reach(state.index()) < end) {
             try (StateSalvage salvage = data.beginSalvage()) {
-                if (hasState && log.reach(-1) < Math.max(0, end) && !copyRecords(salvage)) {
-                    return giveUpState();
+                boolean isLogComplete = isEndKnown && log.reach(-1) >= Math.max(0, end);
+                if (hasState && log.reach(-1) < Math.max(0, end)) {
+                    if (!copyRecords(salvage)) {
+                        return giveUpState();
+                    }
+                } else if (!isLogComplete) {
+                    salvage.beginEmpty();
                 }
                 log.scan(entry -> salvage.apply(
                         entry.getTerm(),
@@ -78,10 +83,13 @@ final class OnlyCopySalvage {
                         entry.hasStateMachineLogEntry()
                                 ? entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer()
                                 : null));
-                if (!isEndKnown || salvage.appliedIndex() < end) {
-                    salvage.losses().addLostLogEntry(salvage.appliedIndex() + 1);
+                String unnamed;
+                try {
+                    unnamed = salvage.repair(end, isEndKnown);
+                } catch (StoreIoException e) {
+                    reportDamage(e);
+                    return giveUpState();
                 }
-                String unnamed = salvage.losses().describeUnnamed();
                 if (!unnamed.isEmpty() && !isAccepted) {
                     return unnamed;
                 }
@@ -111,12 +119,17 @@ final class OnlyCopySalvage {
             salvage.copyRecords();
             return true;
         } catch (IOException | StoreIoException e) {
-            if (!RocksKeyValueStore.isDamage(e)) {
-                throw e;
-            }
-            LOG.error("group {}: its state cannot be salvaged: {}", group, Reasons.of(e));
+            reportDamage(e);
             return false;
         }
+    }
+
+    /** Throws a failure that has another cause than damage. */
+    private void reportDamage(Exception failure) throws IOException {
+        if (!RocksKeyValueStore.isDamage(failure)) {
+            throw new IOException(failure.getMessage(), failure);
+        }
+        LOG.error("group {}: its state cannot be salvaged: {}", group, Reasons.of(failure));
     }
 
     private String giveUpState() throws IOException {

@@ -132,7 +132,7 @@ class LogInspectionTest {
     }
 
     @Test
-    void entriesAfterALostOneAreKept() throws IOException {
+    void indexesAfterALostEntryAreNotUsedAgain() throws IOException {
         create(List.of(SELF), "5+9", 4, 9);
         flip("log_inprogress_5", 20);
 
