@@ -17,7 +17,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** A {@code moorage mount} in a process of its own, since a holder must not use its own mount. Closing it always frees the path. */
-final class MountProcess implements AutoCloseable {
+public final class MountProcess implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofSeconds(90);
 
     private final Path directory;
@@ -26,7 +26,7 @@ final class MountProcess implements AutoCloseable {
     private Process holder;
 
     /** Starts the command. The first argument is what to mount. */
-    MountProcess(Path directory, Map<String, String> environment, String... arguments) throws IOException {
+    public MountProcess(Path directory, Map<String, String> environment, String... arguments) throws IOException {
         this.directory = Files.createDirectories(directory).toRealPath();
         Files.createDirectories(path());
         List<String> words = new ArrayList<>(List.of(
@@ -52,7 +52,7 @@ final class MountProcess implements AutoCloseable {
     }
 
     /** Whether this machine can run tests of mounts. Fails instead of returning false where all tools are required. */
-    static boolean isPossible() throws IOException {
+    public static boolean isPossible() throws IOException {
         boolean mayMount = mayMount();
         if (!mayMount) {
             NoSkippedTests.failIfToolsAreRequired("mounts need root, and the right to mount /dev/fuse");
@@ -84,7 +84,7 @@ final class MountProcess implements AutoCloseable {
         return holder.pid();
     }
 
-    Path resolve(String name) {
+    public Path resolve(String name) {
         return path().resolve(name);
     }
 
@@ -103,7 +103,7 @@ final class MountProcess implements AutoCloseable {
         return directory.resolve("state");
     }
 
-    String messages() throws IOException {
+    public String messages() throws IOException {
         return Files.readString(directory.resolve("err"));
     }
 

@@ -25,7 +25,9 @@ import org.jspecify.annotations.NullMarked;
 final class DamagePlan {
     enum Moment {
         STOPPED,
-        RUNNING
+        RUNNING,
+        /** After {@link LastWrites}. */
+        KILLED
     }
 
     /** In a cluster: one file of one node, each place that stores one of a user's files, or two of these places. */

@@ -20,7 +20,7 @@ class DamageSweepIT {
     void damageToAnOnlyCopyStaysWithItsFiles(@TempDir Path directory) throws IOException {
         try (Template template = new Template(Layout.SERVE, COMMAND, directory, FreePorts::cluster)) {
             play(template, 1, "BLOB", "FLIP", "RUNNING");
-            play(template, 2, "TABLE", "DELETE", "STOPPED");
+            play(template, 2, "TABLE", "DELETE", "KILLED");
             play(template, 3, "RESOURCES", "FLIP", "STOPPED");
             assertThat(play(template, 4, "EXTENTS", "CUT", "STOPPED").lost).isNotEmpty();
         }

@@ -58,12 +58,20 @@ final class Filling {
     /** Returns the volumes with their options. "notes" has no extents, and "archive" has its large files in a cold store. */
     static Map<String, List<String>> volumes(Layout layout) {
         Map<String, List<String>> volumes = new TreeMap<>(Map.of(
-                "plain", List.of(),
-                "notes", List.of(),
-                "versions", List.of(),
-                "secret", List.of("--encrypt"),
-                "shared", List.of("--deduplication", "--compression", "zstd"),
-                "archive", List.of()));
+                "plain",
+                List.of(),
+                "notes",
+                List.of(),
+                LastWrites.MOUNTED,
+                List.of("--mountable"),
+                "versions",
+                List.of(),
+                "secret",
+                List.of("--encrypt"),
+                "shared",
+                List.of("--deduplication", "--compression", "zstd"),
+                "archive",
+                List.of()));
         if (layout == Layout.CLUSTER) {
             volumes.put("coded", List.of("--erasure-coding", "2+1"));
         }

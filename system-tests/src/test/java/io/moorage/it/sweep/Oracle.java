@@ -73,8 +73,10 @@ final class Oracle {
         if (Arrays.equals(read, item.bytes())) {
             return "";
         }
-        boolean isEarlier = everStored.stream()
-                .anyMatch(other -> other.key().equals(item.key()) && Arrays.equals(read, other.bytes()));
+        // A mount creates a file empty.
+        boolean isEarlier = (read.length == 0 && item.volume().equals(LastWrites.MOUNTED))
+                || everStored.stream()
+                        .anyMatch(other -> other.key().equals(item.key()) && Arrays.equals(read, other.bytes()));
         Finding.unless(
                 isEarlier && administrator.hasAcceptedLoss(),
                 "wrong bytes",
@@ -148,7 +150,7 @@ final class Oracle {
                                 && (item.state() != State.SNAPSHOT || line.contains(item.id())));
     }
 
-    private boolean hasLoss(String volume) {
+    boolean hasLoss(String volume) {
         CheckReport.Unreadable list = site.api().volumes().unreadable(volume, "");
         return !list.items().isEmpty() || !list.kept().isEmpty();
     }

@@ -67,14 +67,16 @@ final class Round {
     void run() throws IOException {
         Template.copy(template.filled, site.root);
         try {
-            if (plan.moment == Moment.RUNNING) {
+            if (plan.moment != Moment.STOPPED) {
                 administrator.restart();
                 site.must("status", "--wait", "3m");
                 site.kubernetes();
             }
+            List<Item> unflushed = plan.moment == Moment.KILLED ? new LastWrites(site).writeAndKill() : List.of();
+            unflushed.forEach(this::expect);
             damages.addAll(plan.inflict());
             site.note(toString());
-            if (plan.moment == Moment.STOPPED) {
+            if (plan.moment != Moment.RUNNING) {
                 administrator.restart();
             }
             examine();
@@ -87,15 +89,22 @@ final class Round {
             examine();
             checkUser();
             Set<String> hit = lost.stream().map(Item::volume).collect(Collectors.toCollection(TreeSet::new));
+            // Lost log entries leave a note in each volume of their group.
+            volumes.stream()
+                    .filter(volume -> administrator.hasAcceptedLoss() && oracle.hasLoss(volume))
+                    .forEach(hit::add);
             checkBackup(volumes.stream().filter(hit::contains).findFirst().orElse(volumes.get(0)));
             volumes.forEach(oracle::checkResource);
             hit.forEach(this::checkRestore);
             site.must("status", "--wait", Finding.PATIENCE.toSeconds() + "s");
             FileKind.survey(site.root);
+            List<Item> unexcused = lost.stream()
+                    .filter(item -> !administrator.hasAcceptedLoss() || !unflushed.contains(item))
+                    .toList();
             Finding.unless(
                     plan.leavesGoodCopies()
                             ? lost.isEmpty()
-                            : damages.get(0).explains(lost, template.manifest.groups()),
+                            : damages.get(0).explains(unexcused, template.manifest.groups()),
                     "too wide",
                     lost.size() + " items are lost: " + lost);
         } finally {
@@ -180,6 +189,10 @@ final class Round {
                 return item + ": " + e;
             }
         });
+        expect(item);
+    }
+
+    private void expect(Item item) {
         items.removeIf(old -> old.volume().equals(item.volume()) && old.key().equals(item.key()));
         items.add(item);
     }
