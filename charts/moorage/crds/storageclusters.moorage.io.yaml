@@ -2657,7 +2657,7 @@ spec:
                       minLength: 1
                       type: string
                     url:
-                      description: "Where the objects are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. With another name or url it is another store, and the data moves."
+                      description: "Where the objects are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. After a change the data moves there, unless a copy of it is there already."
                       maxLength: 1024
                       minLength: 1
                       pattern: "^((s3|gs|azblob)://[a-z0-9][a-z0-9._-]*[a-z0-9](/[!-~]*)?|file:///[!-~]+)$"
@@ -5683,6 +5683,8 @@ spec:
                   properties:
                     bytes:
                       type: integer
+                    id:
+                      type: string
                     problem:
                       type: string
                     store:
@@ -5725,6 +5727,8 @@ spec:
                       - name
                       - url
                       type: object
+                    warning:
+                      type: string
                   type: object
                 type: array
               conditions:
@@ -11543,6 +11547,8 @@ spec:
                   properties:
                     bytes:
                       type: integer
+                    id:
+                      type: string
                     problem:
                       type: string
                     store:
@@ -11585,6 +11591,8 @@ spec:
                       - name
                       - url
                       type: object
+                    warning:
+                      type: string
                   type: object
                 type: array
               conditions:

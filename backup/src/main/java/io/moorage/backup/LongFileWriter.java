@@ -96,6 +96,7 @@ final class LongFileWriter {
     private Entry put(
             VolumeStore target, PutOptions options, InputStream content, long size, Pace pace, LongConsumer onDone)
             throws IOException {
+        pace.awaitRoom(size);
         long startNanos = System.nanoTime();
         PacedBody body = new PacedBody(content, size, pace, onDone, System::nanoTime);
         Entry entry = target.put(options, body, size, OPTIONS).getEntry();
@@ -167,7 +168,7 @@ final class LongFileWriter {
         /** Returns the entry of the file; empty if it must be written by a single put. */
         Optional<Entry> run() throws IOException {
             findParts();
-            if (parts.isEmpty() && node.size() <= lengths.next(node.size())) {
+            if (parts.isEmpty() && node.size() <= lengths.next(node.size(), pace.longestWrite())) {
                 return Optional.empty();
             }
             long reserved = reservedBytes.addAndGet(node.size() - offset);
@@ -232,7 +233,7 @@ final class LongFileWriter {
         private void putParts() throws IOException {
             InputStream content = EntryWriter.content(repository, node, offset);
             while (offset < node.size()) {
-                long length = Math.min(lengths.next(node.size()), node.size() - offset);
+                long length = Math.min(lengths.next(node.size(), pace.longestWrite()), node.size() - offset);
                 add(put(store.hidden(), nextOptions(length), ByteStreams.limit(content, length), length, pace, onDone));
                 reservedBytes.addAndGet(-length);
             }

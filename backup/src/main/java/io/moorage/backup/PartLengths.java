@@ -33,6 +33,11 @@ final class PartLengths {
         return Math.max(presentBytes, shortest(fileBytes));
     }
 
+    /** Like the other {@code next}, but no longer than {@code mostBytes} if the limits of parts allow that. */
+    long next(long fileBytes, long mostBytes) {
+        return Math.max(Math.min(next(fileBytes), mostBytes / MIN_BYTES * MIN_BYTES), shortest(fileBytes));
+    }
+
     private static long shortest(long fileBytes) {
         return LongMath.divide(fileBytes, MIN_BYTES * StoreLimits.MAX_PARTS, RoundingMode.CEILING) * MIN_BYTES;
     }

@@ -14,6 +14,7 @@ import io.fabric8.kubernetes.api.model.Quantity;
 import io.moorage.crds.CommonTypes.Reference;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** The fields of StorageClusters and Volumes for the cold tier. */
@@ -31,6 +32,15 @@ public final class TierTypes {
         return Stream.concat(declared.stream(), removed).toList();
     }
 
+    /** Returns the id that a store has kept from an earlier URL; empty if it has not moved. */
+    public static Optional<String> keptId(StorageCluster cluster, ColdStore store) {
+        return statusOf(cluster).stream()
+                .filter(each -> each.store().name().equals(store.name())
+                        && each.store().url().equals(store.url()))
+                .findFirst()
+                .map(ColdStoreStatus::id);
+    }
+
     public static List<ColdStoreStatus> statusOf(StorageCluster cluster) {
         return cluster.getStatus() == null ? List.of() : cluster.getStatus().coldStores();
     }
@@ -45,7 +55,7 @@ public final class TierTypes {
             String name,
 
             @JsonPropertyDescription(
-                    "Where the objects are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. With another name or url it is another store, and the data moves.")
+                    "Where the objects are: s3://bucket/prefix, gs://bucket/prefix, azblob://container/prefix, or, in a cluster of moorage up, file:///directory. After a change the data moves there, unless a copy of it is there already.")
             @Required
             @Size(min = 1, max = 1024)
             @Pattern(ValidationRules.STORE_URL)
@@ -82,7 +92,18 @@ public final class TierTypes {
             Long bytes,
 
             @JsonPropertyDescription("Why data cannot be read, moved or deleted. Absent if the store works.")
-            String problem) {}
+            String problem,
+
+            @JsonPropertyDescription("Why deleted data stays in the store. Absent if it does not.")
+            String warning,
+
+            @JsonPropertyDescription("Identity that was found in the bucket. Absent unless the store has moved.")
+            String id) {
+        /** For a store that has not moved, without a warning. */
+        public ColdStoreStatus(ColdStore store, Long bytes, String problem) {
+            this(store, bytes, problem, null, null);
+        }
+    }
 
     /** Which data of a volume moves to a cold store, and when. Earlier versions had a field store, and refused such Volumes. */
     @RecordBuilder

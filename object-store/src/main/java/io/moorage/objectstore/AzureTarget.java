@@ -174,6 +174,13 @@ final class AzureTarget implements Target {
     }
 
     @Override
+    public boolean keepsVersions(String name) throws IOException {
+        return call("read the version of " + name, () -> blob(name).getProperties())
+                        .getVersionId()
+                != null;
+    }
+
+    @Override
     public List<String> listPaths(String directory) throws IOException {
         ListBlobsOptions below = new ListBlobsOptions().setPrefix(prefix + directory + "/");
         return call("list " + directory, () -> {

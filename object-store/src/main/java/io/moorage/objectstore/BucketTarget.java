@@ -30,6 +30,7 @@ import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.LegacyMd5Plugin;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
+import software.amazon.awssdk.services.s3.model.BucketVersioningStatus;
 import software.amazon.awssdk.services.s3.model.DefaultRetention;
 import software.amazon.awssdk.services.s3.model.HeadObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
@@ -169,6 +170,23 @@ final class BucketTarget implements Target {
         } catch (SdkException e) {
             throw failure("delete " + name, e);
         }
+    }
+
+    @Override
+    public boolean keepsVersions(String name) throws IOException {
+        return call("read the versioning", () -> {
+            try {
+                return client.getBucketVersioning(request -> request.bucket(bucket))
+                                .status()
+                        == BucketVersioningStatus.ENABLED;
+            } catch (S3Exception e) {
+                // The credentials may be for objects only.
+                String version = client.headObject(
+                                request -> request.bucket(bucket).key(prefix + name))
+                        .versionId();
+                return version != null && !version.equals("null");
+            }
+        });
     }
 
     @Override

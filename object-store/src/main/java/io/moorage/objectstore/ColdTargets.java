@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,23 +29,26 @@ public final class ColdTargets implements ObjectStore.Finder {
 
     private record Opened(TargetLocation location, Target target) {}
 
+    private record Key(ByteString id, String address) {}
+
     private final Locations locations;
+    private final Function<ByteString, String> addresses;
 
     /** A replaced target is not closed: reads may still use it, and it holds nothing but idle connections, which close by themselves. */
-    private final LoadingCache<ByteString, Opened> opened = Caffeine.newBuilder()
+    private final LoadingCache<Key, Opened> opened = Caffeine.newBuilder()
             .maximumSize(100)
             .refreshAfterWrite(Duration.ofSeconds(30))
-            .build(new CacheLoader<ByteString, Opened>() {
+            .build(new CacheLoader<Key, Opened>() {
                 @Override
-                public Opened load(ByteString id) throws IOException {
-                    TargetLocation location = locate(id);
+                public Opened load(Key key) throws IOException {
+                    TargetLocation location = locate(key.id);
                     return new Opened(location, location.open());
                 }
 
                 @Override
-                public Opened reload(ByteString id, Opened former) {
+                public Opened reload(Key key, Opened former) {
                     try {
-                        return locate(id).equals(former.location()) ? former : load(id);
+                        return locate(key.id).equals(former.location()) ? former : load(key);
                     } catch (IOException | RuntimeException e) {
                         LOG.warn("cold store {} keeps its former credentials: {}", former.location(), e.getMessage());
                         return former;
@@ -53,6 +57,12 @@ public final class ColdTargets implements ObjectStore.Finder {
             });
 
     public ColdTargets(Locations locations) {
+        this(locations, id -> "");
+    }
+
+    /** @param addresses returns a store's URL and endpoint without waiting. When they change, no further request goes to the former ones */
+    public ColdTargets(Locations locations, Function<ByteString, String> addresses) {
+        this.addresses = addresses;
         this.locations = locations;
     }
 
@@ -60,13 +70,13 @@ public final class ColdTargets implements ObjectStore.Finder {
         return locations
                 .find(id)
                 .orElseThrow(() -> new RepositoryException("the StorageCluster has no cold store with the id "
-                        + GroupId.of(id) + "; add it to spec.coldStores again, with its former name and url"));
+                        + GroupId.of(id) + "; add it to spec.coldStores again, with a url that has its objects"));
     }
 
     @Override
     public ObjectStore find(ByteString id) throws IOException {
         try {
-            return opened.get(id).target();
+            return opened.get(new Key(id, addresses.apply(id))).target();
         } catch (RuntimeException e) {
             throw new IOException((e instanceof CompletionException ? e.getCause() : e).getMessage(), e);
         }

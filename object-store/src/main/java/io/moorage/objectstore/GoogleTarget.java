@@ -181,6 +181,18 @@ final class GoogleTarget implements Target {
     }
 
     @Override
+    public boolean keepsVersions(String name) throws IOException {
+        Bucket.Versioning versioning = clientWithScope
+                .apply(StorageScopes.DEVSTORAGE_READ_WRITE)
+                .buckets()
+                .get(bucket)
+                .setFields("versioning")
+                .execute()
+                .getVersioning();
+        return versioning != null && Boolean.TRUE.equals(versioning.getEnabled());
+    }
+
+    @Override
     public List<String> listPaths(String directory) throws IOException {
         List<String> paths = new ArrayList<>();
         ListingBudget budget = new ListingBudget(IllegalStateException::new);

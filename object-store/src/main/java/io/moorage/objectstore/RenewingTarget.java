@@ -62,6 +62,11 @@ final class RenewingTarget implements Target {
     }
 
     @Override
+    public boolean keepsVersions(String name) throws IOException {
+        return current().keepsVersions(name);
+    }
+
+    @Override
     public List<String> listPaths(String directory) throws IOException {
         return current().listPaths(directory);
     }

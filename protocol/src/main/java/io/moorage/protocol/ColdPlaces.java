@@ -42,6 +42,11 @@ public final class ColdPlaces {
         return GroupId.bytes(new UUID(MARK, hash.getLeastSignificantBits()));
     }
 
+    /** Returns the id that a moved store has kept, or else that of its name and URL. */
+    public static ByteString id(String name, String url, Optional<String> kept) {
+        return kept.map(id -> GroupId.parse(id).toBytes()).orElseGet(() -> id(name, url));
+    }
+
     public static boolean isCold(ByteString id) {
         return id.size() == 16 && id.asReadOnlyByteBuffer().getLong() == MARK;
     }

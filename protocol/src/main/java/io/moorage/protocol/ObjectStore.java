@@ -28,4 +28,9 @@ public interface ObjectStore extends Closeable {
 
     /** Returns the paths of all files below a directory. They may begin with the prefix that the store has in its bucket. */
     List<String> listPaths(String directory) throws IOException;
+
+    /** Whether the store is known to keep deleted files as versions. Some stores show that only on a file, so the named one must exist. */
+    default boolean keepsVersions(String name) throws IOException {
+        return false;
+    }
 }

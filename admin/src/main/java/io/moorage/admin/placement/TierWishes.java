@@ -15,6 +15,19 @@ import org.jspecify.annotations.NullMarked;
 public final class TierWishes {
     private TierWishes() {}
 
+    /** Returns the wish for the time in which a restore needs room: offloads wait neither for an age nor for the schedule. */
+    public static VolumeWish forRestore(VolumeWish wish) {
+        VolumeWish.Builder urgent = wish.toBuilder();
+        if (wish.hasTiering()) {
+            urgent.getTieringBuilder()
+                    .setMayOffloadUntilMs(Long.MAX_VALUE)
+                    .setWhenFreeBelowPercent(100)
+                    .getRuleBuilder()
+                    .setMakesRoom(true);
+        }
+        return urgent.build();
+    }
+
     /**
      * Returns where a volume's extents belong now. If they may be offloaded, there is exactly one allowed store.
      *

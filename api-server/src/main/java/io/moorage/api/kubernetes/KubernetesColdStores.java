@@ -32,7 +32,7 @@ final class KubernetesColdStores implements AutoCloseable {
         this.kubernetes = kubernetes;
         this.cluster = cluster;
         this.reads = new ReadReporter(client.calls());
-        client.coldTier().connect(new ColdTargets(this::find));
+        client.coldTier().connect(new ColdTargets(this::find, this::address));
         client.coldTier().onRead(this::report);
     }
 
@@ -44,12 +44,25 @@ final class KubernetesColdStores implements AutoCloseable {
         }
     }
 
+    private static ByteString idOf(StorageCluster known, ColdStore store) {
+        return ColdPlaces.id(store.name(), store.url(), TierTypes.keptId(known, store));
+    }
+
+    private String address(ByteString id) {
+        return cluster.get()
+                .flatMap(known -> TierTypes.storesOf(known).stream()
+                        .filter(store -> idOf(known, store).equals(id))
+                        .findFirst())
+                .map(store -> store.url() + " " + store.endpoint())
+                .orElse("");
+    }
+
     private Optional<TargetLocation> find(ByteString id) throws IOException {
         StorageCluster known = cluster.get()
                 .orElseThrow(() -> new IOException(
                         "the Kubernetes API, which knows where it is, has not answered since this server started"));
         for (ColdStore store : TierTypes.storesOf(known)) {
-            if (ColdPlaces.id(store.name(), store.url()).equals(id)) {
+            if (idOf(known, store).equals(id)) {
                 // A user who may name a cold store also controls this pod, by spec.api.podTemplate.
                 return Optional.of(new TargetLocation(
                                 store.url(),

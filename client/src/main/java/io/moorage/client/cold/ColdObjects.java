@@ -9,6 +9,7 @@ import io.moorage.protocol.v1.Extent;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -167,6 +168,30 @@ public final class ColdObjects {
     /** Fails unless the store answers and has the first part of an extent. Transfers one byte. */
     public void probe(Extent place) throws IOException {
         store.read(name(place, 0), 0, 1);
+    }
+
+    /** Whether this location has the object that identifies a store. Only its name counts, so damage to its content does no harm. */
+    public boolean hasIdentity(ByteString id) throws IOException {
+        return !store.listPaths(identityDirectory(id)).isEmpty();
+    }
+
+    public void writeIdentity(ByteString id) throws IOException {
+        byte[] content = "This object identifies a cold store of Moorage. Copy it with the others.\n"
+                .getBytes(StandardCharsets.UTF_8);
+        store.write(identityDirectory(id) + "/identity", content, content.length);
+    }
+
+    /** Whether deleted objects are known to stay as versions. The store must have its identity. */
+    public boolean keepsVersions(ByteString id) {
+        try {
+            return store.keepsVersions(identityDirectory(id) + "/identity");
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private static String identityDirectory(ByteString id) {
+        return "stores/" + HEX.formatHex(id.substring(Long.BYTES).toByteArray());
     }
 
     /** Whether the store lists all parts of an extent. */

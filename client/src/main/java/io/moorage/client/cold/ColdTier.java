@@ -67,6 +67,11 @@ public final class ColdTier implements AutoCloseable {
         return new ColdObjects(stores.find(store));
     }
 
+    /** Returns a store itself, for the objects that hold no extents. */
+    public ObjectStore store(ByteString id) throws IOException {
+        return stores.find(id);
+    }
+
     /** Sets the receiver of {@link #noteRead}. It must not block. */
     public void onRead(BiConsumer<VolumeRef, List<Extent>> listener) {
         readListener = listener;

@@ -1,7 +1,9 @@
 package io.moorage.mover.assignment;
 
 import com.google.common.base.Suppliers;
+import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Maps;
+import com.google.common.collect.Multiset;
 import com.google.protobuf.ByteString;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -67,6 +70,8 @@ public final class AssignedCluster implements AutoCloseable {
     private volatile ClusterAccess access = ClusterAccess.getDefaultInstance();
     private volatile @Nullable Wishes wishes;
     private boolean hasOwnKeys;
+    private volatile Map<ByteString, String> coldStoreAddresses = Map.of();
+    private final Multiset<String> overfilling = ConcurrentHashMultiset.create();
     private volatile SoleOwnership ownership;
 
     /** @param client is closed with this object */
@@ -87,7 +92,7 @@ public final class AssignedCluster implements AutoCloseable {
         MoorageClient client = new MoorageClient(nodes, MAX_UPLOADS, identity, READ_PIECES);
         client.expectFewCalls();
         AssignedCluster cluster = new AssignedCluster(client, stores, clock);
-        client.coldTier().connect(new ColdTargets(cluster::findColdStore));
+        client.coldTier().connect(new ColdTargets(cluster::findColdStore, cluster::coldStoreAddress));
         return cluster;
     }
 
@@ -118,6 +123,14 @@ public final class AssignedCluster implements AutoCloseable {
             client.setClusterKeys(Suppliers.memoize(() -> clusterKeys(next)));
         }
         access = next;
+        coldStoreAddresses = next.getColdStoresList().stream()
+                .collect(Collectors.toMap(
+                        ColdStoreAccess::getId,
+                        store -> store.hasLocation()
+                                ? store.getLocation().getUrl() + " "
+                                        + store.getLocation().getEndpoint()
+                                : coldStoreAddress(store.getId()),
+                        (declared, former) -> declared));
         if (assignment.hasUpkeep()) {
             Upkeep upkeep = assignment.getUpkeep();
             wishes =
@@ -135,6 +148,11 @@ public final class AssignedCluster implements AutoCloseable {
                 : ClusterKeys.parse(access.getClusterKeysList(), "the cluster's keys");
     }
 
+    /** Returns the last known URL and endpoint of a cold store. They stay known while its Secret cannot be read. */
+    public String coldStoreAddress(ByteString id) {
+        return coldStoreAddresses.getOrDefault(id, "");
+    }
+
     private Optional<TargetLocation> findColdStore(ByteString id) throws IOException {
         for (ColdStoreAccess store : access.getColdStoresList()) {
             if (store.getId().equals(id)) {
@@ -149,6 +167,11 @@ public final class AssignedCluster implements AutoCloseable {
 
     public MoorageClient client() {
         return client;
+    }
+
+    /** Returns the names of the volumes whose running restores need offloads to make room. Restores add and remove them. */
+    public Multiset<String> overfilling() {
+        return overfilling;
     }
 
     public StoreLocations stores() {

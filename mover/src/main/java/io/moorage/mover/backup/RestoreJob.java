@@ -106,6 +106,7 @@ public final class RestoreJob extends RepositoryJob {
         VolumeRestore.Measurement measurement = restore.beginMeasuring(work.getPrefix());
         InPlaceOptions wanted = work.getInPlace();
         running = new Attempt(
+                RestoreRoom.of(cluster, store),
                 outcomeOf(backup)
                         .setLacking(lacking(repository, backup, work.getPrefix()))
                         .build(),
@@ -147,7 +148,10 @@ public final class RestoreJob extends RepositoryJob {
         describeOwner(status);
         status.setVolume(work.getVolume().getName())
                 .setWhat((work.getBackupId().isEmpty() ? "choosing a backup in " : action)
-                        + work.getRepository().getStore().getUrl())
+                        + work.getRepository().getStore().getUrl()
+                        + (attempt != null && attempt.room.isWaiting()
+                                ? ", and waiting for offloads to make room"
+                                : ""))
                 .mergeFrom(attempt == null ? lastProgress : attempt.progress());
     }
 
@@ -156,6 +160,7 @@ public final class RestoreJob extends RepositoryJob {
         Attempt attempt = running;
         if (attempt != null) {
             attempt.copy.close();
+            attempt.room.close();
             lastProgress = attempt.progress();
             running = null;
         }
@@ -164,6 +169,7 @@ public final class RestoreJob extends RepositoryJob {
 
     /** Any thread may ask for its progress. */
     private static final class Attempt {
+        private final RestoreRoom room;
         private final RestoreOutcome ofBackup;
         private final VolumeRestore.Measurement measurement;
         private final VolumeCopy copy;
@@ -173,7 +179,8 @@ public final class RestoreJob extends RepositoryJob {
 
         private volatile boolean isDone;
 
-        Attempt(RestoreOutcome ofBackup, VolumeRestore.Measurement measurement, VolumeCopy copy) {
+        Attempt(RestoreRoom room, RestoreOutcome ofBackup, VolumeRestore.Measurement measurement, VolumeCopy copy) {
+            this.room = room;
             this.ofBackup = ofBackup;
             this.measurement = measurement;
             this.copy = copy;
@@ -182,7 +189,7 @@ public final class RestoreJob extends RepositoryJob {
         /** Returns whether more steps follow. */
         boolean step(Pace pace) throws IOException, InterruptedException {
             if (totalBytes.isPresent()) {
-                isDone = !copy.step(pace);
+                isDone = !copy.step(room.limit(pace));
             } else if (!measurement.step(pace)) {
                 totalBytes = OptionalLong.of(measurement.result().bytes());
             }

@@ -125,7 +125,9 @@ final class ColdAuditJob extends UpkeepJob {
         ByteString store = orphan == null ? audits.keySet().iterator().next() : orphan.getGroupId();
         try {
             if (orphan != null) {
-                cluster.client().coldTier().objects(store).delete(orphan);
+                if (cold.whyNotDelete(store).isEmpty()) {
+                    cluster.client().coldTier().objects(store).delete(orphan);
+                }
             } else {
                 Objects.requireNonNull(audits.get(store)).step().ifPresent(differences -> finish(store, differences));
             }
@@ -138,7 +140,9 @@ final class ColdAuditJob extends UpkeepJob {
 
     private void finish(ByteString store, VolumeAudit.Differences differences) {
         audits.remove(store);
-        differences.orphans().forEach(orphan -> (formerOrphans.contains(orphan) ? doomed : orphans).add(orphan));
+        if (cold.whyNotDelete(store).isEmpty()) {
+            differences.orphans().forEach(orphan -> (formerOrphans.contains(orphan) ? doomed : orphans).add(orphan));
+        }
         Optional<Extent> loss =
                 differences.unmended().stream().filter(ColdPlaces::isCold).findFirst();
         hasLosses |= loss.isPresent();

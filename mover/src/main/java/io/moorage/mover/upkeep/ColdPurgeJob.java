@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /** Deletes all cold objects of the volumes of a group whose key is gone. The operator asks for it, because that group has no outbox any more. */
@@ -53,6 +54,10 @@ public final class ColdPurgeJob extends UpkeepJob {
     Next work(Pace pace) throws IOException {
         if (steps.isEmpty()) {
             return Next.DONE;
+        }
+        Optional<String> doubt = cluster.ownership().doubt();
+        if (doubt.isPresent()) {
+            throw new IOException(doubt.get());
         }
         List<ReleaseStep> parts = steps.element().run();
         steps.remove();

@@ -22,10 +22,12 @@ import io.moorage.protocol.v1.TierPolicy;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeWish;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -46,7 +48,11 @@ public final class ColdWork implements SurveyJob.Finder {
     private final Map<Problem, String> problems = new ConcurrentHashMap<>();
     private volatile ClusterView view = new ClusterView(new ClusterSnapshot(List.of()), Map.of());
     private volatile @Nullable Count count;
-    private Map<String, VolumeWish> formerWishes = Map.of();
+    /** By the id of the job. */
+    private final Map<String, ColdStoreJob.Inspection> inspections = new ConcurrentHashMap<>();
+
+    private Set<String> formerStoreJobs = Set.of();
+    private volatile Map<String, VolumeWish> formerWishes = Map.of();
 
     public ColdWork(AssignedCluster cluster, JobRunner runner) {
         this.cluster = cluster;
@@ -57,6 +63,7 @@ public final class ColdWork implements SurveyJob.Finder {
     public void find(ClusterView present, SurveyJob.Found found) {
         view = present;
         problems.keySet().removeIf(problem -> runner.status(problem.job).isEmpty());
+        boolean haveStoresChanged = keepStoreJobs(found);
         if (cluster.access().getColdStoresCount() == 0) {
             return;
         }
@@ -76,13 +83,20 @@ public final class ColdWork implements SurveyJob.Finder {
             }
             if (isTiered || wasRecovered(home)) {
                 found.keep(audit);
+                if (haveStoresChanged) {
+                    found.wake(audit.id());
+                }
             }
             if (!present.snapshot()
                     .group(home)
                     .orElseThrow()
                     .membersWithColdLoss(volume.getId())
                     .isEmpty()) {
-                found.keep(new ColdRecheckJob(cluster, this, home, volume));
+                Job recheck = new ColdRecheckJob(cluster, this, home, volume);
+                found.keep(recheck);
+                if (haveStoresChanged) {
+                    found.wake(recheck.id());
+                }
             }
         });
         wishes.keySet().stream()
@@ -91,11 +105,62 @@ public final class ColdWork implements SurveyJob.Finder {
         formerWishes = wishes;
         for (GroupId home : present.volumes().keySet()) {
             for (ReleaseJob job : ReleaseJob.find(cluster, present.snapshot(), home, JobKind.COLD_RELEASE)) {
-                found.start(job.reportingTo(problem -> report(
-                        job.id(), problem.map(text -> Map.of(job.place(), text)).orElse(Map.of()))));
+                found.start(job.heldBy(() -> whyNotDelete(job.place()))
+                        .reportingTo(problem -> report(
+                                job.id(),
+                                problem.map(text -> Map.of(job.place(), text)).orElse(Map.of()))));
             }
         }
         found.keep(new CountJob());
+    }
+
+    /** Returns whether a store was added, removed or moved since the last survey. */
+    private boolean keepStoreJobs(SurveyJob.Found found) {
+        Set<String> ids = new HashSet<>();
+        for (ColdStoreAccess store : cluster.access().getColdStoresList()) {
+            Job job = new ColdStoreJob(cluster, this, store);
+            found.keep(job);
+            ids.add(job.id());
+        }
+        inspections.keySet().retainAll(ids);
+        boolean haveChanged = !ids.equals(formerStoreJobs);
+        formerStoreJobs = ids;
+        if (haveChanged) {
+            ids.forEach(found::wake);
+        }
+        return haveChanged;
+    }
+
+    void noteInspection(String job, ColdStoreJob.Inspection result) {
+        if (inspections.put(job, result) == null) {
+            // Tiering has waited for this.
+            formerWishes.keySet().forEach(runner::wake);
+        }
+    }
+
+    private Optional<ColdStoreJob.Inspection> inspection(ByteString store) {
+        return Optional.ofNullable(inspections.get(ColdStoreJob.id(cluster, store)));
+    }
+
+    /** Whether the present location of a store has shown its identity. */
+    boolean isUsable(ByteString store) {
+        return inspection(store).filter(ColdStoreJob.Inspection::isUsable).isPresent();
+    }
+
+    /** Returns empty if objects of a store may be deleted. */
+    Optional<String> whyNotDelete(ByteString store) {
+        return isUsable(store)
+                ? inspection(store).flatMap(ColdStoreJob.Inspection::doubt)
+                : Optional.of("the cold store has not shown its identity; see status.coldStores");
+    }
+
+    /** Whether a new URL may yet turn out to be that of a removed store, whose data must not be recalled then. */
+    private boolean mayBeMoving() {
+        return stores().entrySet().stream()
+                .anyMatch(store -> store.getValue()
+                        && inspection(store.getKey())
+                                .filter(last -> last.foundId().isEmpty())
+                                .isEmpty());
     }
 
     /** Returns the latest count; empty if the cluster's stores have changed since it began. */
@@ -110,6 +175,11 @@ public final class ColdWork implements SurveyJob.Finder {
         Function<ByteString, ColdStoreUsage.Builder> of = store ->
                 usage.computeIfAbsent(store, id -> ColdStoreUsage.newBuilder().setId(id));
         last.bytes.forEach((store, bytes) -> of.apply(store).setStoredBytes(bytes));
+        last.isDeclared
+                .keySet()
+                .forEach(store -> inspection(store)
+                        .ifPresent(result ->
+                                of.apply(store).setWarning(result.warning()).setFoundId(result.foundId())));
         problems.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue())
                 .forEach(problem -> of.apply(problem.getKey().store).setProblem(problem.getValue()));
@@ -121,7 +191,8 @@ public final class ColdWork implements SurveyJob.Finder {
                 .build());
     }
 
-    private Map<ByteString, Boolean> stores() {
+    /** Returns the cluster's stores, and whether its spec has each. */
+    Map<ByteString, Boolean> stores() {
         return cluster.access().getColdStoresList().stream()
                 .collect(Collectors.toMap(ColdStoreAccess::getId, ColdStoreAccess::getDeclared, Boolean::logicalOr));
     }
@@ -146,6 +217,7 @@ public final class ColdWork implements SurveyJob.Finder {
     Optional<TierPolicy> policy(GroupId home, Volume volume) {
         Optional<VolumeWish> wish = wish(volume);
         if (cluster.freshUpkeep().isEmpty()
+                || mayBeMoving()
                 || wish.filter(VolumeWish::getPaused).isPresent()) {
             return Optional.empty();
         }
@@ -159,8 +231,13 @@ public final class ColdWork implements SurveyJob.Finder {
                 .filter(ColdStoreAccess::getDeclared)
                 .map(ColdStoreAccess::getId)
                 .toList();
+        boolean needsRoom = cluster.overfilling().contains(volume.getSpec().getName());
         return Optional.of(TierWishes.policy(
-                wish, declared, volume, freePercent, cluster.clock().instant()));
+                needsRoom ? wish.map(TierWishes::forRestore) : wish,
+                declared,
+                volume,
+                freePercent,
+                cluster.clock().instant()));
     }
 
     private Optional<VolumeWish> wish(Volume volume) {

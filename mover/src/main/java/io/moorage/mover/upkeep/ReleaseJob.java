@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,6 +29,7 @@ final class ReleaseJob extends UpkeepJob {
 
     private final ByteString place;
     private final OutboxDelivery delivery;
+    private Supplier<Optional<String>> obstacle = Optional::empty;
     private Consumer<Optional<String>> onProblem = problem -> {};
 
     private ReleaseJob(AssignedCluster cluster, GroupId home, ByteString place, boolean isOnNodes) {
@@ -69,6 +71,12 @@ final class ReleaseJob extends UpkeepJob {
         return place;
     }
 
+    /** Makes the job wait while the supplier returns a reason. */
+    ReleaseJob heldBy(Supplier<Optional<String>> reason) {
+        obstacle = reason;
+        return this;
+    }
+
     /** Sets who learns after each step whether the place has failed. */
     ReleaseJob reportingTo(Consumer<Optional<String>> listener) {
         onProblem = listener;
@@ -77,6 +85,10 @@ final class ReleaseJob extends UpkeepJob {
 
     @Override
     Next work(Pace pace) throws IOException {
+        Optional<String> reason = obstacle.get();
+        if (reason.isPresent()) {
+            return Next.waiting(reason.get(), SurveyJob.INTERVAL);
+        }
         OutboxDelivery.Delivery result;
         try {
             result = delivery.step(cluster::describe, cluster.clock().instant());

@@ -77,9 +77,6 @@ final class TieringJob extends UpkeepJob {
         final Iterator<StoredExtent> moves;
         final Instant end;
 
-        /** Stores that lack earlier objects may be the wrong ones, behind a changed endpoint. They get no more. */
-        final Set<ByteString> failing = new HashSet<>();
-
         int failures;
         boolean mayRecall = true;
 
@@ -154,7 +151,7 @@ final class TieringJob extends UpkeepJob {
             try {
                 cluster.client().coldTier().objects(store).probe(sample.getPlace());
             } catch (IOException e) {
-                next.failing.add(store);
+
                 noteFailure(volume, store, e);
             }
         }
@@ -168,7 +165,7 @@ final class TieringJob extends UpkeepJob {
         ClusterSnapshot snapshot = cold.view().snapshot();
         Place from = new Places(cluster.client(), snapshot).of(home, extent);
         ByteString store = from.isOnNodes() ? policy.getAllowedStores(0) : from.id();
-        if (cluster.batchBytes() == 0 || (from.isOnNodes() ? present.failing.contains(store) : !present.mayRecall)) {
+        if (cluster.batchBytes() == 0 || (from.isOnNodes() ? !cold.isUsable(store) : !present.mayRecall)) {
             return;
         }
         Relocation relocation = new Relocation(cluster.client(), snapshot, home, volume, pace);

@@ -22,6 +22,7 @@ import io.moorage.mover.jobs.JobFailure;
 import io.moorage.protocol.Pace;
 import io.moorage.protocol.v1.BackupResult;
 import io.moorage.protocol.v1.BackupWork;
+import io.moorage.protocol.v1.ClusterResource;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
@@ -35,6 +36,7 @@ import io.moorage.protocol.v1.KeptPeriods;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.MaintenanceResult;
 import io.moorage.protocol.v1.MaintenanceWork;
+import io.moorage.protocol.v1.MoverAssignment;
 import io.moorage.protocol.v1.Pin;
 import io.moorage.protocol.v1.RenewPin;
 import io.moorage.protocol.v1.RepositoryLocation;
@@ -378,6 +380,31 @@ class RepositoryJobsTest {
             assertRestores(latest, files);
         }
         assertThat(storedIds()).containsExactlyInAnyOrder(latest, manual, ofLostVolume);
+    }
+
+    @Test
+    void schedulesOfACopyNeitherAddNorPruneUntilItsOwnerConfirms() throws Exception {
+        backUp("expired", work -> work.setSchedule("nightly"));
+        put(source, "file", 10);
+        String latest = backUp("latest", work -> work.setSchedule("nightly"));
+
+        MoverAssignment.Builder assignment = MoverAssignment.newBuilder();
+        ClusterResource.Builder resource = assignment
+                .getAccessBuilder()
+                .addAllNodes(CLUSTER.client().admin().addresses())
+                .getResourceBuilder();
+        resource.setUid("younger than its data").setCreatedAtMs(Long.MAX_VALUE);
+        assigned.update(assignment.build());
+
+        assertThatThrownBy(() -> backUp("of the copy", work -> work.setSchedule("nightly")))
+                .hasMessageContaining("may be a copy");
+        JobFailure refusal = failure(new MaintenanceJob(assigned, () -> maintenance(false)));
+        assertThat(storedIds()).hasSize(2);
+
+        resource.setConfirmation(refusal.getMessage().replaceAll(".*sole-owner=", ""));
+        assigned.update(assignment.build());
+        finish(new MaintenanceJob(assigned, () -> maintenance(false)));
+        assertThat(storedIds()).containsExactly(latest);
     }
 
     @Test

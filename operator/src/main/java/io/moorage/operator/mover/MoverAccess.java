@@ -3,6 +3,7 @@ package io.moorage.operator.mover;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.base.Strings;
+import com.google.protobuf.ByteString;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.client.form.ClusterKeys;
@@ -34,7 +35,7 @@ public final class MoverAccess {
     private final ClusterClients clients;
     private final StoreCredentials credentials;
 
-    private record Sources(String clusterUid, List<ColdStore> declared, List<ColdStore> all) {}
+    private record Sources(String clusterUid, List<ColdStore> declared, List<ColdStore> all, List<ByteString> ids) {}
 
     /** A changed Secret reaches the mover after this time. */
     private final Cache<Sources, ClusterAccess> secrets = Caffeine.newBuilder()
@@ -53,7 +54,12 @@ public final class MoverAccess {
 
     public ClusterAccess of(StorageCluster cluster) {
         Sources sources = new Sources(
-                cluster.getMetadata().getUid(), cluster.getSpec().coldStores(), TierTypes.storesOf(cluster));
+                cluster.getMetadata().getUid(),
+                cluster.getSpec().coldStores(),
+                TierTypes.storesOf(cluster),
+                TierTypes.storesOf(cluster).stream()
+                        .map(store -> TierPolicies.id(cluster, store))
+                        .toList());
         ClusterAccess known = secrets.get(sources, key -> readSecrets(cluster, key));
         if (known.getClusterKeysProblem().isEmpty()
                 && known.getClusterKeysList().stream()
@@ -91,7 +97,8 @@ public final class MoverAccess {
         }
         for (ColdStore store : sources.all) {
             ColdStoreAccess.Builder cold = access.addColdStoresBuilder()
-                    .setId(TierPolicies.id(store))
+                    .setId(TierPolicies.id(cluster, store))
+                    .setName(store.name())
                     .setDeclared(sources.declared.contains(store));
             try {
                 cold.setLocation(credentials.coldStore(cluster, store));

@@ -11,12 +11,16 @@ import io.moorage.crds.TierTypes;
 import io.moorage.crds.TierTypes.ColdStore;
 import io.moorage.crds.TierTypes.ColdStoreStatus;
 import io.moorage.operator.common.EventRecorder;
+import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ColdStoreUsage;
 import io.moorage.protocol.v1.ColdSurvey;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -56,22 +60,39 @@ public final class ColdStoreStatuses {
     public List<ColdStoreStatus> status(StorageCluster cluster, Optional<ColdSurvey> survey) {
         State state = states.computeIfAbsent(cluster.getMetadata().getUid(), uid -> new State());
         List<ColdStoreStatus> statuses = new ArrayList<>();
+        Set<ByteString> listed = new HashSet<>();
         for (ColdStore store : TierTypes.storesOf(cluster)) {
-            ByteString id = TierPolicies.id(store);
+            ByteString assigned = TierPolicies.id(cluster, store);
+            ByteString found = usage(survey, assigned).getFoundId();
+            ByteString id = found.isEmpty() || listed.contains(found) ? assigned : found;
+            if (!listed.add(id)) {
+                // This is the former URL of a store that has moved.
+                continue;
+            }
+            if (!id.equals(assigned)) {
+                events.normal(
+                        cluster,
+                        "ColdStoreMoved",
+                        "cold store " + store.name() + " continues with its copy in " + store.url());
+            }
+            String keptId = id.equals(ColdPlaces.id(store.name(), store.url()))
+                    ? null
+                    : GroupId.of(id).toString();
             ColdStoreStatus former = TierTypes.statusOf(cluster).stream()
-                    .filter(each -> TierPolicies.id(each.store()).equals(id))
+                    .filter(each -> TierPolicies.id(cluster, each.store()).equals(id))
                     .findFirst()
                     .orElse(new ColdStoreStatus(store, 0L, null));
-            ColdStoreUsage usage = survey.stream()
-                    .flatMap(all -> all.getStoresList().stream())
-                    .filter(each -> each.getId().equals(id))
-                    .findFirst()
-                    .orElse(ColdStoreUsage.getDefaultInstance());
+            ColdStoreUsage usage = usage(survey, id);
+            String warning = survey.isEmpty() ? former.warning() : Strings.emptyToNull(usage.getWarning());
             String problem = survey.isEmpty() ? former.problem() : Strings.emptyToNull(usage.getProblem());
             if (survey.filter(ColdSurvey::getComplete).isEmpty()) {
-                statuses.add(new ColdStoreStatus(store, Math.max(former.bytes(), usage.getStoredBytes()), problem));
+                statuses.add(new ColdStoreStatus(
+                        store, Math.max(former.bytes(), usage.getStoredBytes()), problem, warning, keptId));
             } else if (cluster.getSpec().coldStores().contains(store) || usage.hasStoredBytes()) {
-                statuses.add(new ColdStoreStatus(store, usage.getStoredBytes(), problem));
+                statuses.add(new ColdStoreStatus(store, usage.getStoredBytes(), problem, warning, keptId));
+            }
+            if (warning != null && !warning.equals(former.warning())) {
+                events.warning(cluster, "ColdDataKept", "cold store " + store.name() + ": " + warning);
             }
             if (problem != null && former.problem() == null) {
                 events.warning(cluster, "ColdStoreFailing", "cold store " + store.name() + ": " + problem);
@@ -79,6 +100,14 @@ public final class ColdStoreStatuses {
         }
         publish(cluster, state, statuses);
         return statuses;
+    }
+
+    private static ColdStoreUsage usage(Optional<ColdSurvey> survey, ByteString id) {
+        return survey.stream()
+                .flatMap(all -> all.getStoresList().stream())
+                .filter(each -> each.getId().equals(id))
+                .findFirst()
+                .orElse(ColdStoreUsage.getDefaultInstance());
     }
 
     private void publish(StorageCluster cluster, State state, List<ColdStoreStatus> statuses) {

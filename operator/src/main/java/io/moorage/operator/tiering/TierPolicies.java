@@ -24,8 +24,8 @@ import java.util.Set;
 public final class TierPolicies {
     private TierPolicies() {}
 
-    public static ByteString id(ColdStore store) {
-        return ColdPlaces.id(store.name(), store.url());
+    public static ByteString id(StorageCluster cluster, ColdStore store) {
+        return ColdPlaces.id(store.name(), store.url(), TierTypes.keptId(cluster, store));
     }
 
     /** Returns what a Volume wishes for its cold data; empty without spec.tiering. */
@@ -37,7 +37,7 @@ public final class TierPolicies {
         ByteString store = storeOf(tiering, cluster).orElse(ByteString.EMPTY);
         // The status keeps the location when the spec loses it, so it must have it before any data goes there.
         boolean isRecorded = TierTypes.statusOf(cluster).stream()
-                .anyMatch(status -> id(status.store()).equals(store));
+                .anyMatch(status -> id(cluster, status.store()).equals(store));
         return Optional.of(TieringWish.newBuilder()
                 .setStore(store)
                 .setWhenFreeBelowPercent(Objects.requireNonNullElse(tiering.whenFreeBelowPercent(), 0))
@@ -68,7 +68,7 @@ public final class TierPolicies {
     private static Optional<ByteString> storeOf(Tiering tiering, StorageCluster cluster) {
         return cluster.getSpec().coldStores().stream()
                 .filter(store -> store.name().equals(tiering.coldStore()))
-                .map(TierPolicies::id)
+                .map(store -> id(cluster, store))
                 .findFirst();
     }
 
@@ -93,11 +93,14 @@ public final class TierPolicies {
         ColdPlaces.inColdStores(volume).forEach(placement -> used.add(placement.getGroupId()));
         String field =
                 "spec.coldStores of StorageCluster " + cluster.getMetadata().getName();
-        if (!TierTypes.storesOf(cluster).stream().map(TierPolicies::id).toList().containsAll(used)) {
+        if (!TierTypes.storesOf(cluster).stream()
+                .map(store -> id(cluster, store))
+                .toList()
+                .containsAll(used)) {
             return Optional.of(new Explanation(
                     "ColdStoreNotFound",
                     "it has data in a cold store that " + field
-                            + " lacks; add the store again, with its former name and url"));
+                            + " lacks; add the store again, with a url that has its objects"));
         }
         Optional<ByteString> target = tiering.flatMap(each -> storeOf(each, cluster));
         if (tiering.isPresent() && target.isEmpty()) {
@@ -108,7 +111,7 @@ public final class TierPolicies {
         }
         target.ifPresent(used::add);
         return TierTypes.statusOf(cluster).stream()
-                .filter(status -> status.problem() != null && used.contains(id(status.store())))
+                .filter(status -> status.problem() != null && used.contains(id(cluster, status.store())))
                 .map(status -> new Explanation(
                         "ColdStoreFailing", "cold store " + status.store().name() + ": " + status.problem()))
                 .findFirst()

@@ -94,7 +94,8 @@ class BackupReconcilerTest {
     @BeforeEach
     void start() throws Exception {
         nodes = InProcessCluster.withoutGroups(directory.resolve("nodes"), "c-node-", 1);
-        TestControlPlane.createGroups(nodes.client());
+        GroupId first = TestControlPlane.createGroups(nodes.client()).get(0);
+        TestControlPlane.createVolume(nodes.client(), first, VolumeRef.SYSTEM, Consistency.CONSISTENCY_STRONG);
         catalogs = new VolumeCatalogs(
                 cluster -> new GrpcVolumeOperations(clients.get(cluster, kubernetes.client())), clock);
         GroupStatus[] groups = nodes.client().admin().describe(Duration.ofSeconds(2)).stream()

@@ -12,6 +12,7 @@ import io.moorage.crds.TierTypes.Tiering;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.operator.common.Explanation;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.v1.TierPolicy;
 import io.moorage.protocol.v1.VolumeWish;
 import java.time.Instant;
@@ -47,7 +48,7 @@ class TierPoliciesTest {
                 .build();
         return TierWishes.policy(
                 Optional.of(wish),
-                List.of(TierPolicies.id(STORE)),
+                List.of(ColdPlaces.id(STORE.name(), STORE.url())),
                 io.moorage.protocol.v1.Volume.getDefaultInstance(),
                 freePercent,
                 now);
@@ -65,7 +66,7 @@ class TierPoliciesTest {
     void mistakesAreReportedAndMoveNothing(String store, String zone, String reason) {
         TierPolicy policy = policy(store, zone, 1, "02:00:00");
         assertThat(policy.getMayOffload()).isFalse();
-        assertThat(policy.getAllowedStoresList()).containsExactly(TierPolicies.id(STORE));
+        assertThat(policy.getAllowedStoresList()).containsExactly(ColdPlaces.id(STORE.name(), STORE.url()));
         assertThat(TierPolicies.findProblem(volume, cluster, io.moorage.protocol.v1.Volume.getDefaultInstance()))
                 .map(Explanation::reason)
                 .contains(reason);

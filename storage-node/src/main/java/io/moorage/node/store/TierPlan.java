@@ -9,6 +9,7 @@ import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.Lenders;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ListExtentsResponse;
@@ -78,6 +79,9 @@ final class TierPlan {
                 }
             }
         }
+        if (policy.getRule().getMakesRoom()) {
+            voteForRestoredParts();
+        }
         PlanTiersResponse.Builder plan = PlanTiersResponse.newBuilder().setNowMs(nowMs);
         Set<ByteString> sampled = new HashSet<>();
         for (StoredExtent extent : page.getExtentsList()) {
@@ -94,6 +98,18 @@ final class TierPlan {
             }
         }
         return (page.getMore() ? plan : plan.clearNext()).build();
+    }
+
+    /** One file may be larger than the disks. If the rule does not select it, it is recalled when it is complete. */
+    private void voteForRestoredParts() {
+        byte[] parts = Keys.entry(volume.getId(), Keys.utf8(StoreLimits.RESTORED_PARTS));
+        try (Cursor cursor = reader.range(Family.HEAD, parts, Keys.after(parts))) {
+            for (; cursor.valid(); cursor.next()) {
+                ExtentPages.flat(reader, volume.getId(), ApplyContext.parseEntry(cursor.value()))
+                        .getExtentsList()
+                        .forEach(extent -> votes.replace(id(extent), Vote.NONE, Vote.COLD));
+            }
+        }
     }
 
     private void collectVotes(Volume voter, Family family) {
@@ -137,7 +153,7 @@ final class TierPlan {
         if (!isSelected) {
             return Vote.HOT;
         }
-        return entry.getModifiedAtMs() > nowMs - rule.getAfterMs() ? Vote.YOUNG : Vote.COLD;
+        return !rule.getMakesRoom() && entry.getModifiedAtMs() > nowMs - rule.getAfterMs() ? Vote.YOUNG : Vote.COLD;
     }
 
     private boolean isInWrongTier(StoredExtent extent) {

@@ -78,6 +78,16 @@ class TierPlanTest {
     }
 
     @Test
+    void restoreThatNeedsRoomOffloadsYoungFilesAndTheyStayCold() {
+        put("new/b", 2, 100);
+        policy.getRuleBuilder().setMakesRoom(true);
+        assertThat(settle()).containsExactly(1L);
+
+        policy.getRuleBuilder().setMakesRoom(false);
+        assertThat(settle()).containsExactly(1L);
+    }
+
+    @Test
     void extentThatAwaitsEncryptionStays() {
         volume.configure(VolumeSpec.newBuilder().setForm(FormPolicy.newBuilder().setKeyGeneration(1)));
         nowMs += DAY;

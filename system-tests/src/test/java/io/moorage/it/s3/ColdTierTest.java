@@ -21,9 +21,11 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cold.ColdObjects;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatusBuilder;
+import io.moorage.crds.TierTypes;
 import io.moorage.crds.TierTypes.ColdStore;
 import io.moorage.crds.TierTypes.ColdStoreStatus;
 import io.moorage.crds.TierTypes.Tiering;
@@ -43,12 +45,14 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.identity.StoreCredentials;
 import io.moorage.operator.mover.UpkeepWishes;
 import io.moorage.operator.tiering.ColdStoreStatuses;
+import io.moorage.operator.tiering.TierPolicies;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.ObjectStore;
 import io.moorage.protocol.Pace;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.ClusterAccess;
+import io.moorage.protocol.v1.ClusterResource;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ConfirmReleases;
@@ -92,6 +96,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.LifecycleRule;
@@ -134,6 +139,7 @@ class ColdTierTest {
     private final List<io.moorage.crds.Volume> resources =
             new ArrayList<>(List.of(S3Fixture.resource(name).get()));
     private StorageCluster cluster;
+    private final ClusterResource.Builder resource = ClusterResource.newBuilder();
 
     @BeforeEach
     void connect() {
@@ -243,6 +249,102 @@ class ColdTierTest {
         passUntil(() -> !isLossReported());
     }
 
+    @Test
+    void lostObjectStopsNoOffloadButABucketWithoutIdentityDoes() {
+        put("a", SIZE, "GLACIER");
+        passUntil(() -> coldBytes("a") == SIZE);
+        deleteRemote(objects());
+        put("b", SIZE, "GLACIER");
+        passUntil(() -> coldBytes("b") == SIZE);
+
+        deleteRemote(allObjects());
+        pass();
+        put("c", SIZE, "GLACIER");
+        pass();
+        pass();
+        assertThat(allObjects()).isEmpty();
+        assertThat(status().problem()).isNotNull();
+    }
+
+    /** Earlier releases wrote the same objects, but no identity. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void copyOfTheObjectsWorksUnderAnotherUrl(boolean hasIdentity) throws Exception {
+        byte[] content = put("a", SIZE, "GLACIER");
+        passUntil(() -> coldBytes("a") == SIZE);
+        Extent place = extent().getPlace();
+        String from = "prefix";
+        for (String to : List.of("second", "third", "prefix")) {
+            List<String> former = allObjects();
+            for (String key : hasIdentity ? former : objects()) {
+                String copy = key.replace(from, to);
+                s3.copyObject(request -> request.sourceBucket(remote)
+                        .sourceKey(key)
+                        .destinationBucket(remote)
+                        .destinationKey(copy));
+            }
+            deleteRemote(former);
+            ColdStore moved = new ColdStore(
+                    store.name(), "s3://" + remote + "/" + to, store.endpoint(), null, store.credentialsSecretRef());
+            cluster.setSpec(StorageClusterSpecBuilder.builder(cluster.getSpec())
+                    .coldStores(List.of(moved))
+                    .build());
+            put(to, SIZE, "GLACIER");
+            passUntil(() -> coldBytes(to) == SIZE && status().problem() == null);
+
+            assertThat(TierTypes.storesOf(cluster)).containsExactly(moved);
+            assertThat(read(volume, "a", CallOptions.DEFAULT)).isEqualTo(content);
+            assertThat(allObjects())
+                    .allMatch(key -> key.startsWith(to))
+                    .anyMatch(key -> key.endsWith("/identity"))
+                    .anyMatch(key -> key.contains(ColdObjects.directory(place)));
+            from = to;
+        }
+    }
+
+    @Test
+    void copyOfTheClusterDeletesNothingUntilItsOwnerConfirms() throws Exception {
+        resource.setUid("original");
+        put("a", SIZE, "GLACIER");
+        put("b", SIZE, "GLACIER");
+        passUntil(() -> status().bytes() == 2 * SIZE);
+        assertThat(status().warning()).isNull();
+        Extent ofOriginal = extent().getPlace().toBuilder()
+                .setIdHigh(1)
+                .setIdLow(ColdObjects.newIdLow(1000))
+                .build();
+        operator.coldTier().objects(storeId()).write(ofOriginal, 0, ByteString.copyFromUtf8("x"));
+        List<String> before = allObjects();
+
+        resource.setUid("copy");
+        assertThat(get("a").statusCode()).isEqualTo(200);
+        passUntil(() -> coldBytes("a") == 0);
+        for (int day = 0; day < 5; day++) {
+            now = now.plus(Duration.ofDays(1));
+            pass();
+        }
+        assertThat(allObjects()).isEqualTo(before);
+        assertThat(status().warning()).contains(Moorage.SOLE_OWNER_ANNOTATION + "=");
+
+        resource.setConfirmation(status().warning().replaceAll(".*=", ""));
+        pass();
+        now = now.plus(Duration.ofDays(1));
+        passUntil(() -> objects().size() == 1 && status().warning() == null);
+    }
+
+    @Test
+    void versionedBucketGetsAWarning() {
+        s3.putBucketVersioning(
+                request -> request.bucket(remote).versioningConfiguration(versioning -> versioning.status("Enabled")));
+        passUntil(() -> status().warning() != null);
+        assertThat(status().warning()).contains("versioning");
+        assertThat(status().problem()).isNull();
+    }
+
+    private void deleteRemote(List<String> keys) {
+        keys.forEach(key -> s3.deleteObject(request -> request.bucket(remote).key(key)));
+    }
+
     private boolean isLossReported() {
         var record = io.moorage.protocol.v1.Volume.newBuilder()
                 .setId(volume.volume().id())
@@ -264,7 +366,7 @@ class ColdTierTest {
                                 getClass().getClassLoader(),
                                 new Class<?>[] {ObjectStore.class},
                                 (proxy, method, arguments) -> {
-                                    if (method.getName().equals("write")) {
+                                    if (method.getName().equals("write") && (int) arguments[2] > SIZE) {
                                         ((byte[]) arguments[1])[SIZE] ^= 1;
                                     }
                                     return method.invoke(real, arguments);
@@ -590,9 +692,16 @@ class ColdTierTest {
     }
 
     private ObjectStore.Finder coldStores() {
-        return new ColdTargets(id -> id.equals(storeId())
-                ? Optional.of(assigned.stores().target(credentials.coldStore(cluster, store)))
-                : Optional.empty());
+        return new ColdTargets(
+                id -> {
+                    for (ColdStore each : TierTypes.storesOf(cluster)) {
+                        if (TierPolicies.id(cluster, each).equals(id)) {
+                            return Optional.of(assigned.stores().target(credentials.coldStore(cluster, each)));
+                        }
+                    }
+                    return Optional.empty();
+                },
+                assigned::coldStoreAddress);
     }
 
     /** Lets ten minutes pass, assigns as the operator does, and makes all steps that are due. */
@@ -601,9 +710,15 @@ class ColdTierTest {
         ClusterAccess.Builder access = ClusterAccess.newBuilder()
                 .addAllNodes(operator.admin().addresses())
                 .setBytesPerSecond(50 << 20);
-        access.addColdStoresBuilder()
-                .setId(storeId())
-                .setDeclared(cluster.getSpec().coldStores().contains(store));
+        access.setResource(resource);
+        for (ColdStore each : TierTypes.storesOf(cluster)) {
+            access.addColdStoresBuilder()
+                    .setId(TierPolicies.id(cluster, each))
+                    .setName(each.name())
+                    .setDeclared(cluster.getSpec().coldStores().contains(each))
+                    .getLocationBuilder()
+                    .setUrl(each.url());
+        }
         assigned.update(MoverAssignment.newBuilder()
                 .setAccess(access)
                 .setUpkeep(UpkeepWishes.of(cluster, resources, snapshot(), now))
@@ -672,7 +787,14 @@ class ColdTierTest {
                 HttpResponse.BodyHandlers.ofString());
     }
 
+    /** Returns the objects that hold extents. */
     private List<String> objects() {
+        return allObjects().stream()
+                .filter(key -> !key.matches("\\w+/(stores|clusters)/.*"))
+                .toList();
+    }
+
+    private List<String> allObjects() {
         return s3.listObjectsV2(request -> request.bucket(remote)).contents().stream()
                 .map(S3Object::key)
                 .toList();

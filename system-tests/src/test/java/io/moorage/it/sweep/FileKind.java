@@ -22,6 +22,7 @@ enum FileKind {
     EXTENTS(Cost.CONTENTS, "GROUP/extents/volumes/\\w+/\\w+\\.ext"),
     TABLE(Cost.RECORDS, "GROUP/state/\\d+\\.sst"),
     RESOURCES(Cost.NOTHING, "store/kubernetes/objects\\.log"),
+    COLD_MARK(Cost.TRIFLE, "cold/(stores|clusters)/.*"),
     COLD_OBJECT(Cost.CONTENTS, "cold/.*"),
     RAFT_LOG(Cost.NOTHING, "RAFT/current/log_.*"),
     STATE_MANIFEST(Cost.RECORDS, "GROUP/state/MANIFEST-\\d+"),

@@ -83,6 +83,14 @@ class FormatUpgradeTest {
     }
 
     @Test
+    void coldStoreOfFormat17IsFoundUnderAnotherUrlAndGetsItsIdentity() throws Exception {
+        FormerRelease.unpack(FormerColdStore.RESOURCE, directory);
+        try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of())) {
+            FormerColdStore.check(cluster.client(), directory);
+        }
+    }
+
+    @Test
     void volumesThatShareDataSinceFormat9MigrateWithTheirOwnCopy() throws Exception {
         FormerRelease.unpack(FormerClones.RESOURCE, directory);
         try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of(MAX_FORMAT, "9"))) {
