@@ -22,6 +22,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -295,8 +296,13 @@ class CliTest {
         assertThat(authorization).as("a forwarded port, or the cluster itself").startsWith("Basic ");
     }
 
-    static boolean hasOnlyLoopback() throws IOException {
-        return InetAddress.getLocalHost().isLoopbackAddress();
+    static boolean hasOnlyLoopback() {
+        try {
+            return InetAddress.getLocalHost().isLoopbackAddress();
+        } catch (UnknownHostException e) {
+            // A Mac often cannot resolve its own name.
+            return true;
+        }
     }
 
     @Test
