@@ -8,6 +8,7 @@ import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreFormat;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Content;
@@ -85,6 +86,15 @@ class TierPlanTest {
 
         policy.getRuleBuilder().setMakesRoom(false);
         assertThat(settle()).containsExactly(1L);
+    }
+
+    @Test
+    void partsOfALongFileAreOffloadedOnlyWhileItsRestoreNeedsRoom() {
+        put(StoreLimits.RESTORED_PARTS + "file/0", 2, 100);
+        assertThat(settle()).isEmpty();
+
+        policy.getRuleBuilder().setMakesRoom(true);
+        assertThat(settle()).containsExactly(1L, 2L);
     }
 
     @Test
@@ -206,6 +216,7 @@ class TierPlanTest {
         Extent.Builder extent =
                 Extent.newBuilder().setIdHigh(id).setIdLow(-1).setLength(bytes).setStoredLength(bytes);
         apply(Command.newBuilder()
+                .setHidden(key.startsWith(StoreLimits.RESTORED_PARTS))
                 .setPut(Put.newBuilder()
                         .setKey(key)
                         .setContent(Content.newBuilder()
