@@ -61,7 +61,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** The table of all routes of the JSON APIs. {@code openapi.yaml} documents them; a test compares the two. */
+/** The table of all routes of the JSON APIs. {@code openapi.yaml} declares what each of them understands. */
 final class RestRoutes {
     private RestRoutes() {}
 

@@ -54,6 +54,13 @@ final class RouteReference {
                                 type(parameter.get("schema")),
                                 parameter.path("description").asText()))
                         .toList());
+        page.table(
+                List.of("form", "takes"),
+                operation
+                        .path("x-forms")
+                        .valueStream()
+                        .map(RouteReference::form)
+                        .toList());
         List<List<String>> messages = new ArrayList<>();
         if (operation.has("requestBody")) {
             messages.add(message("request", operation.get("requestBody")));
@@ -66,11 +73,21 @@ final class RouteReference {
         page.table(List.of("message", "body", "meaning"), messages);
     }
 
+    private static List<String> form(JsonNode form) {
+        String selector = Stream.of("op", "path", "flag")
+                .filter(form::has)
+                .map(field -> form.get(field).asText())
+                .collect(Collectors.joining(", "));
+        return List.of(
+                selector.isEmpty() ? "any other" : selector,
+                form.get("obeys").valueStream().map(name -> code(name.asText())).collect(Collectors.joining(", ")));
+    }
+
     private static List<String> message(String name, JsonNode message) {
         String bodies = message.path("content")
                 .propertyStream()
                 .map(body ->
-                        body.getValue().has("schema") ? type(body.getValue().get("schema")) : code(body.getKey()))
+                        body.getKey().endsWith("json") ? type(body.getValue().get("schema")) : code(body.getKey()))
                 .collect(Collectors.joining(" or "));
         return List.of(name, bodies, message.path("description").asText());
     }

@@ -170,7 +170,7 @@ class AccessTest {
         Logger log = (Logger) LoggerFactory.getLogger("audit");
         log.addAppender(lines);
         try {
-            HttpRequest.Builder put = S3Fixture.apiRequest("/kv/" + VOLUME + "/audited?token=hidden")
+            HttpRequest.Builder put = S3Fixture.apiRequest("/kv/" + VOLUME + "/audited?x-token=hidden")
                     .PUT(HttpRequest.BodyPublishers.ofString("hidden"));
             assertThat(send(put).statusCode()).isEqualTo(201);
             HttpRequest.Builder get = HttpRequest.newBuilder(S3Fixture.api().resolve("/kv/" + VOLUME + "/audited"))

@@ -72,7 +72,9 @@ public final class TestUsers implements Users {
 
     @Override
     public AccessKey rotateKey(String name, boolean revokesFormer) {
-        throw new UnsupportedOperationException("the operator rotates keys");
+        return keys.compute(
+                byName(name).orElseThrow().accessKeyId(),
+                (id, key) -> new AccessKey(id, key.secret() + "-next", key.user()));
     }
 
     @Override

@@ -98,8 +98,17 @@ public final class NodesApi {
         maintain(exchange, Maintenance.DRAIN);
     }
 
-    private static String name(HttpExchange exchange) {
-        return exchange.pathParam("node");
+    /** Returns the name of the node whose name or id the path has. The id of a node that was replaced finds no node. */
+    private String name(HttpExchange exchange) {
+        String given = exchange.pathParam("node");
+        return plane.nodes().stream()
+                .filter(node -> node.view()
+                        .info()
+                        .filter(info -> info.getId().equals(given))
+                        .isPresent())
+                .map(ManagedNode::name)
+                .findFirst()
+                .orElse(given);
     }
 
     public static List<NodeStatus> json(List<ManagedNode> nodes) {

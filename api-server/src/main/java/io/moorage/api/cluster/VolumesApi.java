@@ -18,10 +18,9 @@ import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.api.volumes.RuleTexts;
+import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.api.volumes.VolumeSettings;
 import io.moorage.client.MoorageException;
-import io.moorage.protocol.NumberText;
-import io.moorage.protocol.config.WholeNumbers;
 import io.moorage.protocol.stripe.CodeChoice;
 import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Codec;
@@ -34,11 +33,13 @@ import io.moorage.sdk.model.VolumeChangesBuilder;
 import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** Volumes, at /storage/volumes. */
 public final class VolumesApi {
@@ -71,7 +72,7 @@ public final class VolumesApi {
     }
 
     public void create(HttpExchange exchange) throws IOException {
-        NewVolume body = read(exchange, NewVolume.class);
+        NewVolume body = VolumeBody.read(exchange.body(JsonNode.class), NewVolume.class);
         if (body.name() == null || body.name().isEmpty()) {
             throw Problem.invalid("field 'name' is missing");
         }
@@ -117,14 +118,18 @@ public final class VolumesApi {
     }
 
     public void show(HttpExchange exchange) throws IOException {
-        String name = exchange.pathParam("volume");
+        String name = name(exchange);
         if (!exchange.authorizer().sees(name)) {
             throw missing(name);
         }
         Optional<ManagedVolume> status =
                 exchange.waitTime().map(wait -> plane.volume(name, wait)).orElseGet(() -> plane.volume(name));
+        exchange.json(200, details(exchange, name, status));
+    }
+
+    private VolumeInfo details(HttpExchange exchange, String name, Optional<ManagedVolume> status) {
         ManagedVolume volume = status.orElseThrow(() -> missing(name));
-        exchange.json(200, VolumeJson.of(volume, publicAccess(policies, volume), rules(exchange, name)));
+        return VolumeJson.of(volume, publicAccess(policies, volume), rules(exchange, name));
     }
 
     /** Returns null if the settings of the volume cannot be read. */
@@ -154,32 +159,46 @@ public final class VolumesApi {
 
     /** Changes the fields that the body has. */
     public void update(HttpExchange exchange) throws IOException {
-        update(exchange, read(exchange, VolumeChanges.class));
+        update(exchange, UnaryOperator.identity());
     }
 
     /** Sets all fields that can change. */
     public void replace(HttpExchange exchange) throws IOException {
-        update(exchange, withDefaults(read(exchange, VolumeChanges.class)));
+        update(exchange, VolumesApi::withDefaults);
     }
 
-    /** Reads a body in which a size alone is the quota of bytes. */
-    private static <T> T read(HttpExchange exchange, Class<T> type) throws IOException {
-        return read(exchange.body(JsonNode.class), type);
-    }
-
-    static <T> T read(JsonNode body, Class<T> type) throws IOException {
-        JsonNode quota = body.path("quota");
-        if (body instanceof ObjectNode fields && (quota.isTextual() || quota.isNumber())) {
-            try {
-                long bytes = quota.isTextual()
-                        ? WholeNumbers.parse("bytes", quota.asText(), 0, Long.MAX_VALUE)
-                        : NumberText.whole(quota.decimalValue(), quota.asText(), 0, Long.MAX_VALUE);
-                fields.putObject("quota").put("bytes", bytes);
-            } catch (IllegalArgumentException e) {
-                throw Problem.invalid("field 'quota': " + e.getMessage());
+    /**
+     * Returns the name of the volume whose name or id the path has. Where names are numbers too, a number is always a name: otherwise a
+     * repeated deletion could hit the volume that has the deleted name as its id.
+     */
+    private String name(HttpExchange exchange) {
+        String given = exchange.pathParam("volume");
+        if (!VolumeAccess.mayBeId(given) || settings.find(given).isPresent()) {
+            return given;
+        }
+        List<String> matches = new ArrayList<>();
+        boolean hasNumberAsName = plane.deletedVolumes().stream()
+                .anyMatch(deleted -> deleted.volume().getSpec().getName().equals(given));
+        for (ManagedVolume each : plane.volumes()) {
+            String name = each.volume().getSpec().getName();
+            if (exchange.authorizer().sees(name)) {
+                hasNumberAsName |= VolumeAccess.mayBeId(name);
+                if (Long.toString(each.volume().getId()).equals(given)) {
+                    matches.add(name);
+                }
             }
         }
-        return HttpExchange.parse(HttpExchange.JSON.writeValueAsBytes(body), type);
+        if (hasNumberAsName || matches.isEmpty()) {
+            return given;
+        }
+        if (matches.size() > 1) {
+            throw new Problem(
+                    409,
+                    "conflict",
+                    "the volumes " + String.join(" and ", matches) + " have the id " + given
+                            + ", each in its own group; put the name into the path");
+        }
+        return matches.get(0);
     }
 
     /**
@@ -198,9 +217,14 @@ public final class VolumesApi {
                 .build();
     }
 
-    private void update(HttpExchange exchange, VolumeChanges body) throws IOException {
-        String name = exchange.pathParam("volume");
+    private void update(HttpExchange exchange, UnaryOperator<VolumeChanges> completion) throws IOException {
+        String name = name(exchange);
         exchange.authorizer().checkManages(name);
+        JsonNode sent = exchange.body(JsonNode.class);
+        if (VolumeBody.isAnswer(sent)) {
+            VolumeBody.keepSettings((ObjectNode) sent, details(exchange, name, plane.volume(name)));
+        }
+        VolumeChanges body = completion.apply(VolumeBody.read(sent, VolumeChanges.class));
         if (body.historyWindowSeconds() != null || body.encryption() != null) {
             // The cluster role Operator is not enough, because these can discard data.
             exchange.authorizer().check(Permission.MANAGE, Scope.below(name, ""));
@@ -228,7 +252,7 @@ public final class VolumesApi {
     }
 
     public void delete(HttpExchange exchange) throws IOException {
-        String name = exchange.pathParam("volume");
+        String name = name(exchange);
         exchange.authorizer().checkDeletes(name, exchange.flag("force"));
         Optional<ManagedVolume> left = plane.deleteVolume(name, exchange.flag("force"), waitTime(exchange));
         if (left.isEmpty()) {
@@ -249,7 +273,8 @@ public final class VolumesApi {
     }
 
     private static Problem missing(String name) {
-        return new Problem(404, "volume-not-found", "there is no volume '" + name + "'");
+        return new Problem(
+                404, "volume-not-found", "there is no volume '" + name + "'" + VolumeAccess.adviceOnId(name));
     }
 
     private static Optional<Long> quota(VolumeChanges.NewQuota quota, boolean bytes) {

@@ -55,7 +55,6 @@ public final class BatchWrites {
     public void post(HttpExchange exchange) throws IOException {
         exchange.requireJson();
         exchange.withBody(MAX_BODY_BYTES, body -> {
-            refuseConditions(exchange);
             FileBatch sent = BatchFile.parse(body);
             if (Objects.requireNonNullElse(sent.once(), false)) {
                 FileWrites.requireSession(exchange, "once");
@@ -64,16 +63,6 @@ public final class BatchWrites {
             batch.store();
             exchange.json(200, new FileBatch.Results(batch.results()));
         });
-    }
-
-    /** Ignoring a condition would replace files that the sender wants to keep. */
-    private static void refuseConditions(HttpExchange exchange) {
-        for (String name : List.of("If-Match", "If-None-Match", "If-Unmodified-Since")) {
-            if (exchange.context().header(name) != null) {
-                throw Problem.invalid(
-                        name + " does not apply to a batch, which replaces its files; store each file with a PUT");
-            }
-        }
     }
 
     /** Two files at one position would count as repetitions of each other. */

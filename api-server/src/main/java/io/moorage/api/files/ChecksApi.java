@@ -36,7 +36,7 @@ public final class ChecksApi {
         long startNanos = System.nanoTime();
         Duration before = elapsed(exchange);
         String volume = exchange.pathParam("volume");
-        String after = exchange.context().queryParam("startAfter");
+        String after = exchange.queryOrNull("startAfter");
         boolean repair = exchange.flag("repair");
         VolumeCheck.Part part = volumes.check(
                 exchange,
@@ -103,7 +103,7 @@ public final class ChecksApi {
 
     /** The time that the client has spent in the present stage before this request. */
     private static Duration elapsed(HttpExchange exchange) {
-        String value = exchange.context().queryParam("elapsedMs");
+        String value = exchange.queryOrNull("elapsedMs");
         long maxMs = Duration.ofDays(3650).toMillis();
         return Duration.ofMillis(value == null ? 0 : HttpExchange.number("elapsedMs", value, 0, maxMs));
     }

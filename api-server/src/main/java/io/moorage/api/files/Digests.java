@@ -22,7 +22,7 @@ import java.util.TreeMap;
 
 /**
  * Content-Digest and Repr-Digest (RFC 9530). Uploads are whole representations without content coding, so both headers mean the
- * same there. Algorithms are sha-256 and sha-512; others are ignored, as the RFC demands. Not thread-safe.
+ * same there. Algorithms are sha-256 and sha-512; others are ignored beside one of these. Not thread-safe.
  */
 final class Digests {
     private static final Map<String, String> JAVA_NAMES = Map.of("sha-256", "SHA-256", "sha-512", "SHA-512");
@@ -67,6 +67,9 @@ final class Digests {
                     throw Problem.invalid(header + ": the value of " + algorithm + " is not base64");
                 }
             }
+        }
+        if (parsed.isEmpty()) {
+            throw Problem.invalid(header + " '" + value + "' cannot be verified; give sha-256 or sha-512");
         }
         return parsed;
     }

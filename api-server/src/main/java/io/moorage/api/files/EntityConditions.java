@@ -111,7 +111,14 @@ public final class EntityConditions {
                 throw Problem.invalid(header + " '" + value + "' must be *, or quoted entity tags with commas between");
             }
             String version = quoted.substring(1, quoted.length() - 1);
-            versions.add(!weak && version.matches("\\d{1,18}") ? Long.parseLong(version) : NO_VERSION);
+            // Only If-None-Match compares weakly (RFC 9110 §13.1.2).
+            versions.add(
+                    (!weak || header.equals("If-None-Match")) && version.matches("\\d{1,18}")
+                            ? Long.parseLong(version)
+                            : NO_VERSION);
+        }
+        if (versions.isEmpty()) {
+            throw Problem.invalid(header + " '" + value + "' has no entity tag; give one in quotes, or *");
         }
         return Optional.of(versions);
     }

@@ -169,11 +169,10 @@ public final class FileReads {
     }
 
     private void list(HttpExchange exchange, EntryPath path) throws IOException {
-        Context context = exchange.context();
-        String prefix = Optional.ofNullable(context.queryParam("prefix")).orElse(path.key());
+        String prefix = Optional.ofNullable(exchange.queryOrNull("prefix")).orElse(path.key());
         String delimiter = exchange.flag("recursive")
                 ? ""
-                : Optional.ofNullable(context.queryParam("delimiter")).orElse("/");
+                : Optional.ofNullable(exchange.queryOrNull("delimiter")).orElse("/");
         String startAfter = exchange.query("startAfter");
         int limit = exchange.queryNumber("limit", 1000, 1, 1000);
         boolean withContents = exchange.flag("contents");

@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -43,6 +44,10 @@ final class FileUploads {
     /** Tells these uploads from those of S3, whose parts may be encrypted with a client's key. */
     private static final MetadataItem MARK =
             MetadataItem.newBuilder().setName("rest.upload").setValue("1").build();
+
+    /** The headers that take effect with the completion. An upload's record names those that its first request had. */
+    private static final List<String> OF_COMPLETION =
+            List.of("If-Match", "If-None-Match", "Content-Digest", "Repr-Digest", PosixBody.HEADER);
 
     private static final int MAX_COMPLETION_BYTES = 512 << 10;
 
@@ -80,10 +85,39 @@ final class FileUploads {
                 file.metadata(),
                 Precondition.getDefaultInstance(),
                 List::of,
-                () -> List.of(MARK),
+                () -> Stream.concat(
+                                OF_COMPLETION.stream().filter(this::hasHeader).map(FileUploads::markOf),
+                                Stream.of(MARK))
+                        .toList(),
                 ObjectLock.getDefaultInstance());
         // A repetition gets the entry of the first attempt, and with it that id.
         answer(store.hidden().put(record, InputStream.nullInputStream(), 0, FileWrites.once(exchange)));
+    }
+
+    private boolean hasHeader(String name) {
+        return exchange.context().header(name) != null;
+    }
+
+    private static MetadataItem markOf(String header) {
+        return MARK.toBuilder()
+                .setName("rest." + header.toLowerCase(Locale.ROOT))
+                .build();
+    }
+
+    /** Refuses a completion that would drop a header of the upload's first request, or its own metadata. */
+    private void checkAgrees(Entry record, List<MetadataItem> metadata) {
+        for (String header : OF_COMPLETION) {
+            if (record.getAttributesList().contains(markOf(header)) && !hasHeader(header)) {
+                throw Problem.invalid("op=begin-upload had the header " + header
+                        + ", which takes effect only with op=move-parts; send it with this request too");
+            }
+        }
+        for (MetadataItem item : metadata) {
+            if (!record.getMetadataList().contains(item)) {
+                throw Problem.invalid("X-Moorage-Meta-" + item.getName() + " '" + item.getValue()
+                        + "' was not given with op=begin-upload, which sets the metadata; leave it out, or begin anew");
+            }
+        }
     }
 
     void putPart() throws IOException {
@@ -112,10 +146,11 @@ final class FileUploads {
         exchange.json(200, new FileParts.Step(upload.id(), stored.getVersion()));
     }
 
-    EntryChange complete() throws IOException {
+    EntryChange complete(List<MetadataItem> metadata) throws IOException {
         UploadDirectory upload = upload();
         List<Part> parts = readParts();
         Optional<Entry> found = findRecord(upload);
+        found.ifPresent(begun -> checkAgrees(begun, metadata));
         Entry record = found.orElse(Entry.getDefaultInstance());
         String owner = exchange.context().header(PosixBody.HEADER);
         // Without a record, only the group knows whether this request has completed the upload before. The command asks
@@ -191,8 +226,9 @@ final class FileUploads {
         return digests.verify();
     }
 
-    /** A missing upload is no error. */
+    /** A missing upload is no error, so a repetition is harmless. The header of a session is only validated. */
     void abort() {
+        FileWrites.once(exchange);
         UploadDirectory upload = upload();
         if (findRecord(upload).isPresent()) {
             upload.delete(store, exchange.callOptions());

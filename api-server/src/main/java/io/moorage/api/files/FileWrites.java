@@ -64,10 +64,7 @@ public final class FileWrites {
         }
         checkName("the path", path.key());
         if (path.key().endsWith("/")) {
-            if (context.req().getContentLengthLong() > 0) {
-                throw Problem.invalid(
-                        "'" + path.key() + "' names a directory, which has no content; leave the '/' out");
-            }
+            Digests.ofUpload(context).verify();
             PutOptions options = new PutOptions(path.key(), "", metadata(context), condition, List::of);
             DirectoryOptions directory = asDirectory(withOwnership(exchange, path, options));
             VolumeStore allowed = volumes.storeForWriting(exchange, path.volume(), path.key());
@@ -123,7 +120,8 @@ public final class FileWrites {
                 upload.begin(withOwnership(exchange, path, upload.optionsOfHeaders(metadata(exchange.context()))));
             }
             case "upload-part" -> new FileUploads(volumes, exchange, path).putPart();
-            case "move-parts" -> answer(exchange, path, new FileUploads(volumes, exchange, path).complete());
+            case "move-parts" ->
+                answer(exchange, path, new FileUploads(volumes, exchange, path).complete(metadata(exchange.context())));
             case "abort-upload" -> new FileUploads(volumes, exchange, path).abort();
             default ->
                 throw Problem.invalid("op '" + operation
@@ -184,11 +182,10 @@ public final class FileWrites {
     }
 
     private static Precondition conditionOfTarget(HttpExchange exchange) {
-        String version = exchange.context().queryParam("toVersion");
+        String version = exchange.queryOrNull("toVersion");
+        boolean overwrites = exchange.flag("overwrite");
         return version == null
-                ? Precondition.newBuilder()
-                        .setMustNotExist(!exchange.flag("overwrite"))
-                        .build()
+                ? Precondition.newBuilder().setMustNotExist(!overwrites).build()
                 : Precondition.newBuilder()
                         .addVersionAnyOf(HttpExchange.number("toVersion", version, 1, Long.MAX_VALUE))
                         .build();
@@ -215,14 +212,22 @@ public final class FileWrites {
         if (isOnce) {
             requireSession(exchange, "recursive=once");
         }
-        if (directory && (isOnce || exchange.flag("recursive"))) {
+        boolean isRecursive = isOnce || exchange.flag("recursive");
+        boolean ignoresMissing = exchange.flag("ignoreMissing");
+        if (directory && isRecursive) {
             TreeDeletion.run(exchange, path, store);
         } else if (directory) {
-            store.removeDirectory(path.key(), condition, once(exchange));
+            try {
+                store.removeDirectory(path.key(), condition, once(exchange));
+            } catch (MoorageException e) {
+                if (!ignoresMissing || e.code() != ErrorCode.ERROR_CODE_NOT_FOUND) {
+                    throw e;
+                }
+            }
             exchange.context().status(204);
         } else {
             EntryChange change = store.delete(path.key(), condition, once(exchange));
-            if (!change.getReplaced() && !exchange.flag("ignoreMissing")) {
+            if (!change.getReplaced() && !ignoresMissing) {
                 throw path.notFound();
             }
             exchange.context().status(204);

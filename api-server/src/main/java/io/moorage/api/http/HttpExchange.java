@@ -2,6 +2,7 @@ package io.moorage.api.http;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.javalin.http.Context;
+import io.javalin.http.servlet.JavalinServletContextKt;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.limits.RequestAllowance;
 import io.moorage.api.limits.TrafficMeter;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
@@ -54,6 +56,9 @@ public final class HttpExchange {
 
     /** Null until it is needed. */
     private ClientConnection client;
+
+    /** Null until it is needed. */
+    private Map<String, List<String>> query;
 
     private String operation;
     private Authorizer authorizer = Authorizer.anonymous();
@@ -358,7 +363,7 @@ public final class HttpExchange {
             return Optional.empty();
         }
         List<String> given = STATE_PARAMETERS.stream()
-                .filter(name -> context.queryParam(name) != null)
+                .filter(name -> queryOrNull(name) != null)
                 .toList();
         if (given.size() > 1) {
             throw Problem.invalid(String.join(" and ", given) + " exclude each other; give one of them");
@@ -418,7 +423,7 @@ public final class HttpExchange {
 
     /** A query parameter that is true or false. Without a value it is true, and if it is missing it is false. */
     public boolean flag(String name) {
-        String value = context.queryParam(name);
+        String value = queryOrNull(name);
         if (value == null || value.equals("false")) {
             return false;
         }
@@ -431,7 +436,7 @@ public final class HttpExchange {
 
     /** The query parameter wait: how long the client waits for the effect of its request, 0s to 60s. */
     public Optional<Duration> waitTime() {
-        String value = context.queryParam("wait");
+        String value = queryOrNull("wait");
         if (value == null) {
             return Optional.empty();
         }
@@ -496,13 +501,23 @@ public final class HttpExchange {
 
     /** A query parameter that is a number. */
     public int queryNumber(String name, int fallback, int min, int max) {
-        String value = context.queryParam(name);
+        String value = queryOrNull(name);
         return value == null ? fallback : (int) number(name, value, min, max);
+    }
+
+    /** A query parameter, or null. Javalin's own method would decode it by the charset of the body, and drop it if that is unknown. */
+    public String queryOrNull(String name) {
+        if (query == null) {
+            String raw = context.req().getQueryString();
+            query = raw == null ? Map.of() : JavalinServletContextKt.splitKeyValueStringAndGroupByKey(raw, "UTF-8");
+        }
+        List<String> values = query.getOrDefault(name, List.of());
+        return values.isEmpty() ? null : values.get(0);
     }
 
     /** A query parameter, or "". */
     public String query(String name) {
-        String value = context.queryParam(name);
+        String value = queryOrNull(name);
         return value == null ? "" : value;
     }
 

@@ -6,8 +6,10 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.DeletedVolume;
+import io.moorage.crds.ValidationRules;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeStatus;
+import io.moorage.protocol.DurationText;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.MetadataItem;
@@ -146,7 +148,12 @@ final class ManagedVolumes {
                 .map(VolumeStatus::erasureCoding)
                 .map(VolumeStatus.ErasureCodingStatus::code)
                 .orElse(""));
-        spec.setHistoryWindowMs(known.getSpec().getHistoryWindowMs());
+        // A client may send the shown window back, so it must not read 0 while the group does not answer.
+        String window = resource.getSpec().historyWindow();
+        spec.setHistoryWindowMs(
+                window == null || !window.matches(ValidationRules.DURATION)
+                        ? known.getSpec().getHistoryWindowMs()
+                        : DurationText.parseSaturating(window).toMillis());
         return known.toBuilder().setSpec(spec).build();
     }
 

@@ -14,16 +14,63 @@ import io.moorage.sdk.model.KeyTransaction;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
 
 /** Operations and transactions in the JSON of requests. */
 final class CommandJson {
+    private static final Set<String> WRITES = Set.of("put", "delete", "increment", "cas");
+
     private CommandJson() {}
 
     /** Checks one operation. */
     record Operation(KeyOperation body) {
 
+        /** Checks the body of op=cas, whose path names the key. */
+        static Operation ofSwap(KeyOperation body, String key) {
+            if (body.key() != null && !body.key().equals(key)) {
+                throw Problem.invalid("'key' is '" + body.key() + "', but the path names '" + key + "'; leave it out");
+            }
+            if (body.kind() != null && !body.kind().matches("(?i)cas|put")) {
+                throw Problem.invalid("'kind' is '" + body.kind() + "', but op=cas always puts; use op=txn instead");
+            }
+            Operation swap = new Operation(body.withKey(key));
+            swap.checkFields("cas");
+            return swap;
+        }
+
+        /** Refuses a write with a field of another kind. Generated clients send the defaults of all kinds, so those pass. */
+        private void checkFields(String kind) {
+            if (!WRITES.contains(kind)) {
+                return;
+            }
+            if (!kind.equals("cas")) {
+                String remedy = "use cas, or a transaction with 'compare'";
+                refuse(kind, "expectedValue", body.expectedValue(), null, remedy);
+                refuse(kind, "expectedValueBase64", body.expectedValueBase64(), null, remedy);
+                refuse(kind, "expectedVersion", body.expectedVersion(), null, remedy);
+                refuse(kind, "expectedAbsent", body.expectedAbsent(), null, remedy);
+            }
+            if (!kind.equals("cas") && !kind.equals("put")) {
+                String remedy = "it belongs to put and cas";
+                refuse(kind, "value", body.value(), "", remedy);
+                refuse(kind, "valueBase64", body.valueBase64(), "", remedy);
+                refuse(kind, "contentType", body.contentType(), "", remedy);
+                refuse(kind, "lease", body.lease(), 0L, remedy);
+            }
+            if (!kind.equals("increment")) {
+                refuse(kind, "by", body.by(), 1L, "it belongs to increment");
+            }
+            String remedy = "it belongs to range, and a write changes one key";
+            refuse(kind, "prefix", body.prefix(), "", remedy);
+            refuse(kind, "startAfter", body.startAfter(), "", remedy);
+            refuse(kind, "limit", body.limit(), 100, remedy);
+            refuse(kind, "keysOnly", body.keysOnly(), false, remedy);
+        }
+
         KvOperation toOperation() {
-            return switch (body.kind() == null ? "" : body.kind().toLowerCase(Locale.ROOT)) {
+            String kind = body.kind() == null ? "" : body.kind().toLowerCase(Locale.ROOT);
+            checkFields(kind);
+            return switch (kind) {
                 case "put" -> put();
                 case "get" -> KvOperations.get(requireKey());
                 case "delete" -> KvOperations.delete(requireKey());
@@ -43,6 +90,7 @@ final class CommandJson {
         /** A transaction of this operation alone. */
         Transact toTransact() {
             if ("cas".equalsIgnoreCase(body.kind())) {
+                checkFields("cas");
                 return Transact.newBuilder()
                         .addCompare(expected())
                         .addSuccess(put())
@@ -93,6 +141,14 @@ final class CommandJson {
                 throw Problem.invalid("'key' is missing in an operation of kind '" + body.kind() + "'");
             }
             return body.key();
+        }
+    }
+
+    /** Refuses a field that an operation of this kind would drop, unless it is absent or has its default. */
+    static void refuse(String kind, String field, Object value, Object fallback, String remedy) {
+        if (value != null && !value.equals(fallback)) {
+            throw Problem.invalid(
+                    "kind '" + kind + "' does not take the field '" + field + "', so nothing was changed; " + remedy);
         }
     }
 

@@ -52,7 +52,7 @@ final class EventStream {
     /** The position to start at: Last-Event-ID, else the query parameter since. */
     static String since(HttpExchange exchange, String fallback) {
         String id = exchange.header("Last-Event-ID");
-        String since = exchange.context().queryParam("since");
+        String since = exchange.queryOrNull("since");
         return !id.isEmpty() ? id : since != null ? since : fallback;
     }
 

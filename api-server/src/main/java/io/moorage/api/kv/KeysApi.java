@@ -89,7 +89,7 @@ public final class KeysApi {
     public void put(HttpExchange exchange) throws IOException {
         EntryPath path = pathWithKey(exchange);
         Kv kv = volumes.keys(exchange, path.volume());
-        String lease = exchange.context().queryParam("lease");
+        String lease = exchange.queryOrNull("lease");
         KvPutOptions options = new KvPutOptions(
                 exchange.header("Content-Type"),
                 lease == null ? 0 : HttpExchange.number("lease", lease, 1, Long.MAX_VALUE),
@@ -143,6 +143,9 @@ public final class KeysApi {
         if (condition.getVersionNoneOfCount() > 0 || condition.getVersionAnyOfCount() > 1) {
             throw Problem.invalid("of a key, If-Match may name one version or *, and If-None-Match only *");
         }
+        if (condition.getMustNotExist() && context.header("If-Match") != null) {
+            throw Problem.invalid("If-Match and If-None-Match: * cannot both hold; give one of them");
+        }
         if (condition.getVersionAnyOfCount() == 1) {
             return Optional.of(KvOperations.ifVersion(key, condition.getVersionAnyOf(0)));
         }
@@ -172,8 +175,7 @@ public final class KeysApi {
 
     private static void compareAndSwap(HttpExchange exchange, Kv kv, String key, byte[] body) throws IOException {
         exchange.requireJson();
-        CommandJson.Operation request = new CommandJson.Operation(
-                HttpExchange.parse(body, KeyOperation.class).withKey(key));
+        CommandJson.Operation request = CommandJson.Operation.ofSwap(HttpExchange.parse(body, KeyOperation.class), key);
         Cas cas = kv.compareAndSwap(
                 request.expected(), request.newValue(), request.options(), exchange.commandOptions(body));
         exchange.json(
@@ -185,7 +187,7 @@ public final class KeysApi {
     }
 
     private static void increment(HttpExchange exchange, Kv kv, String key) throws IOException {
-        String by = exchange.context().queryParam("by");
+        String by = exchange.queryOrNull("by");
         long amount = by == null ? 1 : HttpExchange.number("by", by, Long.MIN_VALUE, Long.MAX_VALUE);
         Transact transact = Transact.newBuilder()
                 .addSuccess(KvOperations.increment(key, amount))

@@ -64,6 +64,12 @@ public final class RaftApi {
             if (key == null || key.isEmpty()) {
                 throw Problem.invalid("'key' is missing");
             }
+            if ("put".equals(kind) || "delete".equals(kind)) {
+                CommandJson.refuse(kind, "compare_value", compareValue, "", "only cas compares");
+            }
+            if ("delete".equals(kind)) {
+                CommandJson.refuse(kind, "value", value, "", "leave it out to delete the key whatever its value");
+            }
             Transact.Builder transact = Transact.newBuilder();
             switch (kind == null ? "" : kind) {
                 case "get" -> transact.addSuccess(KvOperations.get(key));
@@ -186,12 +192,12 @@ public final class RaftApi {
         exchange.json(200, commit(found));
     }
 
-    /** Returns the commits after an index; 0 stands for the oldest ones that the log still has. */
+    /** Returns the commits after an index; 0 and -1 stand for the oldest ones that the log still has. */
     public void getCommitsSince(HttpExchange exchange) throws IOException {
         Kv kv = kv(exchange);
         String since = exchange.query("since_index");
-        long after = since.isEmpty() ? 0 : HttpExchange.number("since_index", since, 0, Long.MAX_VALUE - 1);
-        ReadLogResponse page = kv.log(after == 0 ? 0 : after + 1, MAX_COMMITS, exchange.callOptions());
+        long after = since.isEmpty() ? 0 : HttpExchange.number("since_index", since, -1, Long.MAX_VALUE - 1);
+        ReadLogResponse page = kv.log(after <= 0 ? 0 : after + 1, MAX_COMMITS, exchange.callOptions());
         // The commands of other volumes in the group's log may fill a page.
         while (page.getCommandsCount() == 0 && page.getMore()) {
             page = kv.log(page.getNextVersion(), MAX_COMMITS, exchange.callOptions());

@@ -100,13 +100,17 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
     /** Serves the routes. Requests that match none of them get 404 or 405. */
     public void register(JavalinConfig javalin, RequestPipeline pipeline, List<Route> routes) {
         for (Route route : routes) {
+            RequestCheck check = new RequestCheck(route.method().name(), route.path());
             javalin.routes.addHttpHandler(
                     route.method(),
                     route.path(),
                     route.isProbe()
                             ? context -> pipeline.probe(context, route.path(), route.handler())
                             : context -> pipeline.handle(
-                                    context, route.path(), route.traffic(), exchange -> handle(exchange, route)));
+                                    context,
+                                    route.path(),
+                                    route.traffic(),
+                                    exchange -> handle(exchange, route, check)));
         }
         javalin.routes.error(404, "*", context -> unmatched(context, Problem.noRoute("no route has this path")));
         javalin.routes.error(
@@ -116,7 +120,7 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
                         context, new Problem(405, "method-not-allowed", "this path does not support the method")));
     }
 
-    private void handle(HttpExchange exchange, Route route) throws IOException {
+    private void handle(HttpExchange exchange, Route route, RequestCheck check) throws IOException {
         exchange.isolateInBrowsers();
         if (!BrowserGuard.isSameOrigin(exchange.context().req())) {
             throw new Problem(
@@ -140,6 +144,7 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
             exchange.setAuthorizer(authorizer);
         }
         route.permission().check(exchange.authorizer());
+        check.check(exchange);
         route.handler().handle(exchange);
     }
 

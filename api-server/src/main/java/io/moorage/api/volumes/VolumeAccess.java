@@ -29,8 +29,20 @@ public record VolumeAccess(
                     404, "volume-not-found", "the volume '" + name + "' holds the cluster's own records; name another");
         }
         return plane.resolve(name)
-                .orElseThrow(() ->
-                        new Problem(404, "volume-not-found", "there is no volume '" + name + "'; create it first"));
+                .orElseThrow(() -> new Problem(
+                        404,
+                        "volume-not-found",
+                        "there is no volume '" + name + "'; create it first" + adviceOnId(name)));
+    }
+
+    /** Whether a name has the form of a volume's id. */
+    public static boolean mayBeId(String name) {
+        return name.matches("[1-9][0-9]*");
+    }
+
+    /** Returns the end of the message for a volume that was not found; "" unless the name may be an id. */
+    public static String adviceOnId(String name) {
+        return mayBeId(name) ? ". If that number is an id, use the volume's name here" : "";
     }
 
     /** @throws Problem 404 if there is no such volume */

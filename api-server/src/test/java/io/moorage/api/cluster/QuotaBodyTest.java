@@ -32,7 +32,7 @@ class QuotaBodyTest {
 
     private static VolumeChanges.NewQuota quota(String json) throws IOException {
         byte[] body = ("{\"quota\": " + json + "}").getBytes(StandardCharsets.UTF_8);
-        return VolumesApi.read(HttpExchange.parse(body, JsonNode.class), NewVolume.class)
+        return VolumeBody.read(HttpExchange.parse(body, JsonNode.class), NewVolume.class)
                 .quota();
     }
 }

@@ -171,7 +171,11 @@ record SignatureClaim(
             return SignatureV4Verifier.unsupportedVersion();
         }
         // Only the scheme: the rest of the header may be a secret.
-        return S3Exception.invalidArgument("Unsupported Authorization Type", "Authorization", scheme);
+        return S3Exception.invalidArgument(
+                "Unsupported Authorization Type. S3 needs an AWS Signature Version 4: use an S3 client, or add"
+                        + " --aws-sigv4 aws:amz:us-east-1:s3 -H x-amz-content-sha256:UNSIGNED-PAYLOAD to curl.",
+                "Authorization",
+                scheme);
     }
 
     private static String wrongService(Credential credential, String service) {
