@@ -50,6 +50,7 @@ class FirstGuessesTest {
             DELETE | ~?prefix=logs/&recursive=true | | meant DELETE ~/logs/?recursive=true
             DELETE | ~/?prefix=log&recursive=true | | delete each by its path
             DELETE | ~/?prefix=../&recursive=true | | delete each by its path
+            DELETE | ~?path=logs/&recursive=true | | deletes all that its path names
             DELETE | ~/a?dry_run | | no dry runs
             DELETE | ~/?recusrive=true | | meant 'recursive'
             DELETE | ~/a?ifMatch=1 | | as the header If-Match
@@ -137,6 +138,10 @@ class FirstGuessesTest {
                 .fieldNames()
                 .forEachRemaining(
                         setting -> assertThat(after.get(setting)).as(setting).isEqualTo(volume.get(setting)));
+        assertStatus(rest.send("PATCH", VOLUMES + "/back", "{\"historyWindowSeconds\":\"30d\"}"), 200);
+        assertThat(text(rest.send("PUT", VOLUMES + "/back", volume.toString()))).contains("discards history");
+        volume.withObjectProperty("encryption").put("keySecret", "former");
+        assertThat(text(rest.send("PUT", VOLUMES + "/back", volume.toString()))).contains("changes the key");
     }
 
     @Test
@@ -148,6 +153,7 @@ class FirstGuessesTest {
         assertThat(json(rest.send("GET", byId, null)).get("name").asText()).isEqualTo("numbered");
         assertStatus(rest.send("PATCH", byId, "{\"size\":\"1GB\"}"), 200);
         assertThat(text(rest.send("GET", byId + "/files", null))).contains("use the volume's name");
+        assertThat(text(rest.send("DELETE", byId + "?force=true", null))).contains("numbered?force=true");
         cluster.createBucket("7");
         assertProblem(rest.send("DELETE", byId, null), 404, "volume-not-found");
         assertStatus(rest.send("DELETE", VOLUMES + "/7", null), 204);

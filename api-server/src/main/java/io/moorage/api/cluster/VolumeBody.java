@@ -107,11 +107,22 @@ final class VolumeBody {
             key.remove(List.of("ready", "reason", "message"));
             removeIfEqual(key, present.get("encryption"), "keySecret");
             removeIfEqual(key, present.get("encryption"), "keyGeneration");
-            if (key.isEmpty()) {
-                body.remove("encryption");
+            if (!key.isEmpty()) {
+                throw mayBeOutdated("encryption", key, "changes the key");
             }
+            body.remove("encryption");
+        }
+        Long window = read(body.deepCopy().retain("historyWindowSeconds"), VolumeChanges.class)
+                .historyWindowSeconds();
+        if (window != null && window < volume.historyWindowSeconds()) {
+            throw mayBeOutdated("historyWindowSeconds", window, "discards history");
         }
         removeIfEqual(body, present, "historyWindowSeconds");
+    }
+
+    private static Problem mayBeOutdated(String field, Object value, String effect) {
+        return Problem.invalid("field '" + field + "' is " + value + ", which " + effect
+                + ", and may be from an outdated GET; get the volume again, or send this field alone with PATCH");
     }
 
     private static void removeIfEqual(ObjectNode sent, JsonNode present, String field) {

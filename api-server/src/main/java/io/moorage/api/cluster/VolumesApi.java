@@ -254,6 +254,11 @@ public final class VolumesApi {
     public void delete(HttpExchange exchange) throws IOException {
         String name = name(exchange);
         exchange.authorizer().checkDeletes(name, exchange.flag("force"));
+        if (exchange.flag("force") && !name.equals(exchange.pathParam("volume"))) {
+            throw Problem.invalid(
+                    "force=true needs the volume's name, because an id can recur in another group; you probably meant DELETE /storage/volumes/"
+                            + name + "?force=true");
+        }
         Optional<ManagedVolume> left = plane.deleteVolume(name, exchange.flag("force"), waitTime(exchange));
         if (left.isEmpty()) {
             exchange.context().status(204);

@@ -32,8 +32,8 @@ record RequestAdvice(Form form, String path, Map<String, String> query) {
                         .or(() -> findSimilar(form.parameters(), culprit)
                                 .map(meant -> "you probably meant '" + meant + "'"))
                         .or(() -> findSimilar(form.headers(), culprit).map(meant -> "send it as the header " + meant))
-                        .orElseGet(() -> nameOthers(other -> other.parameters().contains(culprit)) + "leave it out. "
-                                + describeInput()));
+                        .orElseGet(() -> nameOthers(other -> other.parameters().contains(culprit)) + adviseToOmit()
+                                + ". " + describeInput()));
     }
 
     private Optional<String> forKnownSlip(String name, String value) {
@@ -44,7 +44,9 @@ record RequestAdvice(Form form, String path, Map<String, String> query) {
                         .findFirst()
                         .map(other -> "you probably meant " + other.method() + " " + path + "?" + encodeQuery());
             case "prefix" -> forPrefix(value);
-            case "dryrun" -> Optional.of("this API has no dry runs: look with GET, and then leave the parameter out");
+            case "dryrun" ->
+                Optional.of(
+                        "this API has no dry runs: look with GET, and leave the parameter out only to make the change");
             case "snapshot", "at", "asof" ->
                 findSimilar(form.parameters(), name).isPresent()
                         ? Optional.empty()
@@ -88,7 +90,7 @@ record RequestAdvice(Form form, String path, Map<String, String> query) {
         }
         return form.route().endsWith("/batch")
                 ? "store each file with a PUT"
-                : nameOthers(other -> other.changes() && other.headers().contains(header)) + "leave it out";
+                : nameOthers(other -> other.changes() && other.headers().contains(header)) + adviseToOmit();
     }
 
     Problem refuseBody() {
@@ -96,11 +98,18 @@ record RequestAdvice(Form form, String path, Map<String, String> query) {
                 "a body",
                 form.method().equals("PUT")
                         ? "the path names a directory, which has no content; add a file's name, or leave the '/' out"
-                        : "send none. " + describeInput());
+                        : adviseToOmit() + ". " + describeInput());
     }
 
     private Problem refuse(String part, String remedy) {
         return Problem.invalid(form.title() + " does not take " + part + " here, so nothing was changed; " + remedy);
+    }
+
+    /** The refused part may have been meant to narrow a deletion. */
+    private String adviseToOmit() {
+        return form.method().equals("DELETE")
+                ? "note that without it, the request deletes all that its path names"
+                : "leave it out";
     }
 
     private String describeInput() {
@@ -115,7 +124,7 @@ record RequestAdvice(Form form, String path, Map<String, String> query) {
                 .limit(3)
                 .map(Form::title)
                 .collect(Collectors.joining(" or "));
-        return others.isEmpty() ? "" : "use it with " + others + ", or ";
+        return others.isEmpty() ? "" : "it belongs to " + others + "; ";
     }
 
     private String encodeQuery() {
