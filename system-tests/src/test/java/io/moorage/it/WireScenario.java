@@ -39,6 +39,8 @@ final class WireScenario {
             "attributes",
             "unreadableKeys",
             "diskId",
+            "mayHaveUnreadableFiles",
+            "kubernetesUnreachable",
             "ruleWarnings",
             "s3.cors-origins",
             "keptVersions",
