@@ -41,6 +41,7 @@ final class EntryWriter {
         Write {
             precondition = precondition.toBuilder()
                     .setReproduces(true)
+                    .setOriginal(node.original())
                     .setLinkTag(linkTag)
                     .build();
         }

@@ -1,5 +1,7 @@
 package io.moorage.backup;
 
+import java.time.DateTimeException;
+import io.moorage.protocol.v1.Original;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -265,6 +267,9 @@ record TreeNode(
                 .addAllDigests(entry.getDigestsList())
                 .addAllAttributes(entry.getAttributesList())
                 .setLock(entry.getLock());
+        if (entry.getCreatedAtMs() != entry.getModifiedAtMs()) {
+            described.setCreatedAtMs(entry.getCreatedAtMs());
+        }
         return (entry.hasPosix() ? described.setPosix(FileModes.portable(entry.getPosix())) : described).build();
     }
 
@@ -330,6 +335,19 @@ record TreeNode(
                     : entry;
         } catch (InvalidProtocolBufferException e) {
             throw new IllegalArgumentException("the metadata of '" + name + "' cannot be read", e);
+        }
+    }
+
+    /** Returns the times of the saved entry. Backups of earlier releases lack the time of its creation. */
+    Original original() {
+        try {
+            return Original.newBuilder()
+                    .setCreatedAtMs(entry().getCreatedAtMs())
+                    .setModifiedAtMs(ctime == null ? 0 : Instant.parse(ctime).toEpochMilli())
+                    .build();
+        } catch (DateTimeException | ArithmeticException e) {
+            // Another program wrote this node. The file is worth more than its age.
+            return Original.getDefaultInstance();
         }
     }
 

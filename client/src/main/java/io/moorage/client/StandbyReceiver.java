@@ -1,5 +1,6 @@
 package io.moorage.client;
 
+import io.moorage.protocol.v1.Original;
 import com.google.common.collect.Iterables;
 import com.google.common.io.ByteSource;
 import com.google.common.io.ByteStreams;
@@ -146,8 +147,7 @@ final class StandbyReceiver {
                                     entry.getContentType(),
                                     entry.getMetadataList(),
                                     entry.getAttributesList(),
-                                    ALWAYS,
-                                    entry.getPosix()),
+                                    reproducing(entry), entry.getPosix()),
                             fenced);
         } else if (request.getContent().getBaseKey().isEmpty()) {
             putBody(key, entry);
@@ -180,7 +180,7 @@ final class StandbyReceiver {
                                 key,
                                 entry.getContentType(),
                                 entry.getMetadataList(),
-                                linked(entry),
+                                reproducing(entry),
                                 verifiedDigests,
                                 entry::getAttributesList,
                                 lock(entry))
@@ -225,7 +225,7 @@ final class StandbyReceiver {
                                 entry.getDigestsList(),
                                 lock(entry),
                                 ALWAYS,
-                                linked(entry),
+                                reproducing(entry),
                                 FileModes.portable(entry.getPosix())),
                         fenced.withAsOfVersion(content.getBaseVersion()));
     }
@@ -262,7 +262,7 @@ final class StandbyReceiver {
                                 entry.getAttributesList(),
                                 entry.getDigestsList(),
                                 lock(entry),
-                                linked(entry),
+                                reproducing(entry),
                                 FileModes.portable(entry.getPosix())),
                         fenced);
     }
@@ -299,9 +299,10 @@ final class StandbyReceiver {
         return VolumeReplication.UPLOADS + request.getUpload() + "/";
     }
 
-    /** Makes a file a hard link of those that are its links on the other site. */
-    private static Precondition linked(Entry entry) {
+    /** Keeps the times of an entry, and makes a file a hard link of those that are its links on the other site. */
+    private static Precondition reproducing(Entry entry) {
         return Precondition.newBuilder()
+                .setOriginal(Original.newBuilder().setCreatedAtMs(entry.getCreatedAtMs()).setModifiedAtMs(entry.getModifiedAtMs()))
                 .setLinkTag(FileModes.linkTag(entry.getPosix()))
                 .build();
     }

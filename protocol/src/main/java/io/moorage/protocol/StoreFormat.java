@@ -101,6 +101,9 @@ public final class StoreFormat {
     /** A refusal carries a reason and arguments. */
     public static final int REASONS = 18;
 
+    /** Replicated and restored entries keep their times and locks, and a standby can delete noncurrent versions. */
+    public static final int TRUE_COPIES = 18;
+
     /** The newest format that this build supports. */
     public static final int NEWEST = 18;
 

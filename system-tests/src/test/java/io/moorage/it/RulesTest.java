@@ -62,9 +62,9 @@ class RulesTest {
             EXCLUSIVE_MOUNT   r         r    r        +          +      +         +     +      +     +    +      +         +         +
             CONSOLE           +         +    +        +          +      +         +     +      +     +    +      +         +         +
             SNAPSHOT_RESTORE  +         +    +        x          +      +         +     x      +     +    +      +         +         +
-            BACKUP_RESTORE    +         +    +        +          x      x         +     x      +     x    +      +         +         x
+            BACKUP_RESTORE    x         +    +        +          x      x         +     x      +     x    +      +         +         x
             CLONE             +         x    x        x          +      +         r     +      +     +    -      -         -         x
-            SECOND_SITE       +         +    +        +          +      +         +     +      +     +    +      -         -         +
+            SECOND_SITE       x         +    +        +          +      +         +     +      +     +    +      -         -         +
             """;
 
     /** Reasons for an {@code r}. */

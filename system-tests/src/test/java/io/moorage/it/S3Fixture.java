@@ -233,7 +233,7 @@ public final class S3Fixture implements BeforeAllCallback {
     }
 
     /** Provides the cluster to a jqwik property, which cannot use this extension. The result stops a cluster that this call has started. */
-    static AutoCloseable borrow() {
+    public static AutoCloseable borrow() {
         if (running != null) {
             return () -> {};
         }

@@ -140,7 +140,7 @@ final class ChangedKeys {
     private Iterator<Difference> differences(long from, long to, String startAfter) {
         DifferenceQuery.Builder query = DifferenceQuery.newBuilder()
                 .setFromVersion(from)
-                .setToVersion(to)
+                .setToVersion(to).setExact(true)
                 .setLimit(PAGE);
         return paged(startAfter, after -> {
             DifferencePage page =

@@ -1,5 +1,7 @@
 package io.moorage.backup.replication;
 
+import io.moorage.protocol.FileModes;
+import io.moorage.protocol.PosixMetadata;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
@@ -64,6 +66,9 @@ final class MirroredObjects {
             headers.put("Content-Type", encode(entry.getContentType()));
         }
         entry.getMetadataList().forEach(item -> headers.put(METADATA + item.getName(), encode(item.getValue())));
+        if (FileModes.type(entry.getPosix()) == FileModes.LINK) {
+            headers.put(METADATA + PosixMetadata.SYMLINK, "true");
+        }
         for (MetadataItem item : entry.getAttributesList()) {
             if (HEADERS_BY_ATTRIBUTE.containsKey(item.getName())) {
                 headers.put(HEADERS_BY_ATTRIBUTE.get(item.getName()), encode(item.getValue()));

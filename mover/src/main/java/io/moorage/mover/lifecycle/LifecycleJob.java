@@ -144,7 +144,7 @@ public final class LifecycleJob implements Job {
                 : Optional.of("a rule has a field that only a newer mover knows");
     }
 
-    /** Ends the scan of a volume that is read-only. A standby receives the deletions of its primary. */
+    /** Ends the scan of a volume that is read-only. */
     private static boolean advance(LifecycleScan scan, LifecycleEvaluation evaluation, Instant now) {
         try {
             return scan.advance(evaluation, now);

@@ -1,5 +1,6 @@
 package io.moorage.mover.lifecycle;
 
+import io.moorage.protocol.v1.SiteRole;
 import io.micrometer.core.instrument.Counter;
 import io.moorage.admin.lifecycle.LifecycleEvaluation;
 import io.moorage.admin.lifecycle.LifecycleEvaluation.Version;
@@ -58,6 +59,9 @@ final class LifecycleScan {
     private final int pageSize;
     private final Counter removed;
 
+    /** A standby applies the rules only to its noncurrent versions. Its current entries follow those of the primary. */
+    private boolean isStandby;
+
     private boolean listsUploads = true;
     private String uploadsAfter = "";
     private String keyMarker = "";
@@ -78,6 +82,10 @@ final class LifecycleScan {
 
     /** Applies the rules to the next page, and returns whether another follows. Call {@link #rewindKey} after a failure. */
     boolean advance(LifecycleEvaluation rules, Instant now) {
+        isStandby = store.replication().read().getReplication().getRole() == SiteRole.SITE_ROLE_STANDBY;
+        if (isStandby) {
+            return listsVersions && expireVersions(rules, now);
+        }
         if (listsUploads) {
             listsUploads = abortUploads(rules, now);
             if (!listsUploads) {
@@ -150,6 +158,8 @@ final class LifecycleScan {
             }
         } else if (ObjectRecords.isDeleteMarker(entry)) {
             key.marker = entry;
+        } else if (isStandby) {
+            key.kept++;
         } else {
             key.kept++;
             if (rules.isExpired(version, now)) {

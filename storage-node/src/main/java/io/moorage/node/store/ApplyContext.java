@@ -53,6 +53,8 @@ final class ApplyContext {
     long version;
     /** Whether this command may name hidden keys. */
     boolean hidden;
+    /** Whether this command writes copies, see {@link Originals}. */
+    boolean keepsOriginals;
     /** The time of the step of an exclusive mount that is being applied; else 0. */
     long deferredTimeMs;
 
@@ -159,6 +161,7 @@ final class ApplyContext {
     /** @throws Refusal if the command cannot be carried out; it has then changed nothing */
     Result.Builder apply(Command command) {
         hidden = command.getHidden();
+        keepsOriginals = Originals.areKept(command, format);
         CommandValidator.check(command);
         if (format() >= StoreFormat.CLUSTER_KEYS) {
             CommandValidator.checkKeyName(command);

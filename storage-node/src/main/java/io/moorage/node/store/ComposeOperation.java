@@ -56,6 +56,7 @@ final class ComposeOperation {
                 .addAllMetadata(compose.getMetadataList())
                 .addAllDigests(compose.getDigestsList())
                 .addAllAttributes(compose.getAttributesList());
+        Originals.keepTimes(context, compose.getPrecondition(), entry);
         if (compose.hasLock()) {
             entry.setLock(compose.getLock());
         }

@@ -63,6 +63,7 @@ final class EntryOperations {
                 .addAllMetadata(put.getMetadataList())
                 .addAllDigests(put.getDigestsList())
                 .addAllAttributes(put.getAttributesList());
+        Originals.keepTimes(context, put.getPrecondition(), entry);
         if (put.hasLock()) {
             entry.setLock(put.getLock());
         }
@@ -229,6 +230,7 @@ final class EntryOperations {
         if (old != null
                 && !isImplied
                 && !make.hasPosix()
+                && !context.keepsOriginals
                 && make.getMetadataList().equals(old.getMetadataList())
                 && make.getAttributesList().equals(old.getAttributesList())
                 && make.getContentType().equals(old.getContentType())) {
@@ -240,6 +242,7 @@ final class EntryOperations {
         Entry.Builder entry = context.newEntry(EntryKind.ENTRY_KIND_DIRECTORY, old, 0, make.getContentType())
                 .addAllMetadata(make.getMetadataList())
                 .addAllAttributes(make.getAttributesList());
+        Originals.keepTimes(context, make.getPrecondition(), entry);
         if (make.hasPosix()) {
             entry.setPosix(make.getPosix());
         }

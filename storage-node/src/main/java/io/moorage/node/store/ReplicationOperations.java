@@ -1,5 +1,8 @@
 package io.moorage.node.store;
 
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.VersionSelector;
+import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.StoreFormat;
@@ -27,6 +30,11 @@ final class ReplicationOperations {
 
     /** @throws Refusal READ_ONLY if the command is a write and lacks the volume's fencing token, or comes after its write lease */
     static void checkFence(ApplyContext context, VolumeState volume, Command command) {
+        if (volume.replication.getRole() == SiteRole.SITE_ROLE_STANDBY
+                && context.format() >= StoreFormat.TRUE_COPIES
+                && changesOnlyNoncurrent(context, volume, command)) {
+            return;
+        }
         if (command.getFence() != volume.replication.getFence()
                 && CommandTraits.of(command).isWrite()) {
             throw Refusal.of(
@@ -47,6 +55,29 @@ final class ReplicationOperations {
                             + "' is read-only, because its second site is more than replicateTo.maxLag behind and may have been"
                             + " promoted; the condition Replicating of the Volume says what to do");
         }
+    }
+
+    /** Noncurrent versions are not replicated, so a standby manages its own. That must leave its current entries as they are. */
+    private static boolean changesOnlyNoncurrent(ApplyContext context, VolumeState volume, Command command) {
+        return switch (command.getOperationCase()) {
+            case DELETE_VERSION -> isNoncurrent(context, volume, command.getDeleteVersion().getKey(), command.getDeleteVersion().getVersion());
+            case SET_LOCK -> isNoncurrent(context, volume, command.getSetLock().getKey(), command.getSetLock().getVersion());
+            case SET_ATTRIBUTES -> isNoncurrent(context, volume, command.getSetAttributes().getKey(), command.getSetAttributes().getVersion());
+            default -> false;
+        };
+    }
+
+    private static boolean isNoncurrent(ApplyContext context, VolumeState volume, String name, VersionSelector version) {
+        byte[] key = KeyRules.any("key", name, context.hidden);
+        Entry current = context.currentEntry(volume.id, key);
+        Entry selected = NoncurrentVersions.select(context.transaction, volume.id, key, current, version);
+        if (selected == null) {
+            // A repeated deletion succeeds, as at a primary.
+            return version.hasVersion();
+        }
+        return current == null
+                ? !new NoncurrentVersions(context).isRevivedWithout(volume, key, selected)
+                : selected.getVersion() != current.getVersion();
     }
 
     private static boolean hasEnded(ApplyContext context, WriteLease lease) {

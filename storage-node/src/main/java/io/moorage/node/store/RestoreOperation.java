@@ -88,7 +88,7 @@ final class RestoreOperation {
                         entry -> context.flat(volume.id, entry),
                         volume.retained(context.leaseMs),
                         StateComparison.PRESENT,
-                        version)
+                        version, context.keepsOriginals)
                 .page(path, startAfter, new PageLimits(limit, MAX_RECORD_BYTES, limit * COMPARED_PER_RESTORED_KEY));
         return new StateComparison.Page(
                 page.keys().stream()
@@ -132,12 +132,12 @@ final class RestoreOperation {
             entries.replace(volume, each.key(), each.from(), null, Cause.DELETED);
             return;
         }
-        // With its former time, caches would miss the change, and lifecycle rules might delete the entry at once.
-        Entry restored = each.to().toBuilder()
-                .setVersion(context.version)
-                .setModifiedAtMs(context.timeMs)
-                .clearLock()
-                .build();
+        Entry.Builder next = each.to().toBuilder().setVersion(context.version);
+        if (!context.keepsOriginals) {
+            // With its former time, caches would miss the change, and lifecycle rules might delete the entry at once.
+            next.setModifiedAtMs(context.timeMs).clearLock();
+        }
+        Entry restored = next.build();
         entries.references().addAll(volume, restored);
         entries.replace(volume, each.key(), each.from(), restored, Cause.copiedFrom(each.key()));
     }

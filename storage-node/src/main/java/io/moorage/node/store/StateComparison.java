@@ -57,10 +57,12 @@ final class StateComparison {
     private final UnaryOperator<Entry> flat;
     private final long from;
     private final long to;
+    private final boolean isExact;
     private final boolean hasAdditionRecords;
 
     /**
      * @param flat returns an entry without {@link ExtentPages}
+     * @param isExact whether times and locks count too
      * @throws Refusal COMPACTED if one of the versions is not retained
      */
     StateComparison(
@@ -69,7 +71,7 @@ final class StateComparison {
             UnaryOperator<Entry> flat,
             RetainedStates retained,
             long from,
-            long to) {
+            long to, boolean isExact) {
         for (long version : new long[] {from, to}) {
             if (version != PRESENT) {
                 retained.require(version);
@@ -80,6 +82,7 @@ final class StateComparison {
         this.flat = flat;
         this.from = from;
         this.to = to;
+        this.isExact = isExact;
         long older = Math.min(from, to);
         this.hasAdditionRecords = from == to || retained.tracksAdditionsOfAny(older, older + 1);
     }
@@ -212,7 +215,7 @@ final class StateComparison {
         return history.valid() && Arrays.compareUnsigned(history.key(), target) < 0;
     }
 
-    /** Ignores versions, times and locks, so that a restored entry equals its original. Joining extents keeps the version. */
+    /** Ignores versions, and usually times and locks, so that a restored entry equals its original. Joining extents keeps the version. */
     private boolean isSame(Entry one, Entry other) {
         if (one == null || other == null) {
             return one == other;
@@ -222,6 +225,7 @@ final class StateComparison {
                 && one.getContentType().equals(other.getContentType())
                 && one.getMetadataList().equals(other.getMetadataList())
                 && one.getAttributesList().equals(other.getAttributesList())
+                && (!isExact || Originals.haveSameTimesAndLock(one, other))
                 && FileFields.isSame(one, other);
     }
 

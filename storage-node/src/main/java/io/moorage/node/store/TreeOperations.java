@@ -268,6 +268,7 @@ final class TreeOperations {
                             .toList());
         }
         DefaultEncryption.mark(volume, context.format(), entry, List.of(source));
+        Originals.keepTimes(context, copy.getTarget(), entry);
         if (copy.hasLock()) {
             entry.setLock(copy.getLock());
         }

@@ -1,0 +1,42 @@
+package io.moorage.node.store;
+
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Entry;
+import org.jspecify.annotations.NullMarked;
+import io.moorage.protocol.v1.Original;
+import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.StoreFormat;
+
+/**
+ * A copy is no new write. An entry that arrives by replication, by the rollback of a site or from a backup keeps its times, from which
+ * lifecycle rules and tiering count, and exactly its lock. The restore of a snapshot is a client's write, and obeys the volume's defaults.
+ */
+@NullMarked
+final class Originals {
+    private Originals() {}
+
+    /** Whether the entries that a command writes are copies. */
+    static boolean areKept(Command command, int format) {
+        return format >= StoreFormat.TRUE_COPIES
+                && (command.getFence() != 0
+                        || command.getPut().getPrecondition().hasOriginal()
+                        || command.getCompose().getPrecondition().hasOriginal()
+                        || command.getMakeDirectory().getPrecondition().hasOriginal());
+    }
+
+    /** Gives a new entry the times of its original, if its command names one. */
+    static void keepTimes(ApplyContext context, Precondition target, Entry.Builder entry) {
+        Original original = target.getOriginal();
+        if (context.keepsOriginals && original.getModifiedAtMs() > 0) {
+            entry.setModifiedAtMs(original.getModifiedAtMs())
+                    .setCreatedAtMs(original.getCreatedAtMs() > 0 ? original.getCreatedAtMs() : original.getModifiedAtMs());
+        }
+    }
+
+    /** Whether two entries agree in the fields that only a copy keeps. */
+    static boolean haveSameTimesAndLock(Entry one, Entry other) {
+        return one.getModifiedAtMs() == other.getModifiedAtMs()
+                && one.getCreatedAtMs() == other.getCreatedAtMs()
+                && one.getLock().equals(other.getLock());
+    }
+}

@@ -1,0 +1,48 @@
+package io.moorage.it.copies;
+
+import io.moorage.testkit.TestControlPlane;
+import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Entry;
+import java.io.IOException;
+import java.util.Map;
+import io.moorage.protocol.v1.StartClone;
+import io.moorage.protocol.v1.VolumeSpec;
+import io.moorage.client.VolumeStore;
+
+/** Clones, whose source changes before they are read. */
+final class CloneCopy implements CopyKind {
+    private final CopyScene scene;
+    private VolumeStore clone;
+
+    CloneCopy(CopyScene scene) {
+        this.scene = scene;
+    }
+
+    /** Continues with the clone, so that the next one borrows from several volumes. */
+    @Override
+    public void disturb() {
+        if (clone != null) {
+            scene.source = clone;
+        }
+    }
+
+    @Override
+    public boolean update() {
+        String name = CopyScene.newName();
+        VolumeSpec.Builder spec = scene.source.replication().read().getSpec().toBuilder().setName(name);
+        scene.client.calls().submit(scene.source.volume(), Command.newBuilder().setStartClone(StartClone.newBuilder().setSpec(spec)), CopyScene.CALL);
+        clone = scene.client.store(TestControlPlane.reference(TestControlPlane.findVolume(scene.client, name).orElseThrow()));
+        return true;
+    }
+
+    @Override
+    public Map<String, Entry> read() throws IOException {
+        scene.change(scene.source);
+        return CopyScene.read(clone);
+    }
+
+    @Override
+    public Entry.Builder withoutExceptions(Entry.Builder entry) {
+        return entry.clearLock();
+    }
+}

@@ -1,0 +1,168 @@
+package io.moorage.it.copies;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import java.io.ByteArrayInputStream;
+import io.moorage.client.CallOptions;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.FileModes;
+import java.nio.file.Files;
+import com.google.common.hash.Hashing;
+import java.io.IOException;
+import io.moorage.testkit.InProcessCluster;
+import java.util.List;
+import java.util.Map;
+import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.client.MoorageClient;
+import io.moorage.client.MoorageException;
+import io.moorage.protocol.v1.ObjectLock;
+import java.nio.file.Path;
+import io.moorage.protocol.v1.PosixChange;
+import io.moorage.protocol.v1.Precondition;
+import io.moorage.client.PutOptions;
+import java.util.Random;
+import io.moorage.protocol.v1.RetentionMode;
+import java.util.Set;
+import io.moorage.testkit.TestControlPlane;
+import io.moorage.testkit.TestFiles;
+import io.moorage.testkit.TestTree;
+import java.util.TreeMap;
+import io.moorage.protocol.TreePaths;
+import java.util.function.UnaryOperator;
+import io.moorage.client.VersionedStore;
+import io.moorage.protocol.v1.VersioningState;
+import io.moorage.protocol.v1.VolumeSpec;
+import io.moorage.client.VolumeStore;
+
+/** A volume with drawn settings and a drawn history. */
+final class CopyScene {
+    static final CallOptions CALL = CallOptions.DEFAULT;
+    static final Precondition ALWAYS = Precondition.getDefaultInstance();
+
+    private static final AtomicInteger NAMES = new AtomicInteger();
+    private static final List<String> KEYS = List.of("a", "b c+", "d/e", "d/f", "g/h/ü", "z");
+
+    /** A drawn change may not fit the state of the volume. */
+    private static final Set<ErrorCode> MISFITS = Set.of(ErrorCode.ERROR_CODE_NOT_FOUND, ErrorCode.ERROR_CODE_ALREADY_EXISTS);
+
+    final InProcessCluster cluster;
+    final MoorageClient client;
+    final Path directory;
+    final Random random;
+    final boolean isVersioned;
+    final boolean isMountable;
+
+    /** The volume that clients write. A failover replaces it. */
+    VolumeStore source;
+
+    CopyScene(InProcessCluster cluster, Path directory, long seed) throws IOException {
+        this.cluster = cluster;
+        this.client = cluster.client();
+        this.directory = Files.createTempDirectory(directory, "scene");
+        this.random = new Random(seed);
+        int sort = random.nextInt(3);
+        this.isVersioned = sort == 0;
+        this.isMountable = sort == 1;
+        this.source = newVolume();
+    }
+
+    static String newName() {
+        return "copied-" + NAMES.incrementAndGet();
+    }
+
+    /** Creates a volume that can store the entries of the source, and draws its other settings. */
+    VolumeStore newVolume() {
+        VolumeStore volume = cluster.volume(newName());
+        configure(volume, spec -> {
+            spec.setMountable(isMountable).getChangesBuilder().setOff(random.nextBoolean());
+            spec.getFormBuilder().setCodecValue(random.nextInt(2));
+            if (isVersioned) {
+                spec.setVersioning(VersioningState.VERSIONING_STATE_ENABLED);
+                if (random.nextBoolean()) {
+                    spec.getDefaultRetentionBuilder().setMode(RetentionMode.RETENTION_MODE_GOVERNANCE).setDays(1 + random.nextInt(9));
+                }
+            }
+            return spec;
+        });
+        return volume;
+    }
+
+    void configure(VolumeStore volume, UnaryOperator<VolumeSpec.Builder> change) {
+        TestControlPlane.changeSettings(client, volume.volume().name(), change);
+    }
+
+    String anyKey() {
+        return KEYS.get(random.nextInt(KEYS.size()));
+    }
+
+    /** Makes a few drawn changes. */
+    void change(VolumeStore volume) throws IOException {
+        for (int left = 2 + random.nextInt(8); left > 0; left--) {
+            try {
+                change(volume, anyKey(), anyKey());
+            } catch (MoorageException e) {
+                if (!MISFITS.contains(e.code())) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private void change(VolumeStore volume, String key, String other) throws IOException {
+        switch (volume.stat(key, CALL).isEmpty() || key.equals(other) ? 0 : random.nextInt(8)) {
+            case 0 -> put(volume, key, random.nextInt(80) == 0 ? 9 << 20 : List.of(0, 20, 100_000, 300_000).get(random.nextInt(4)));
+            case 1 -> volume.delete(key, ALWAYS, CALL);
+            case 2 -> volume.rename(key, other, ALWAYS, ALWAYS, CALL);
+            case 3 -> volume.append(key, "", ALWAYS, new ByteArrayInputStream(new byte[] {'x'}), 1, CALL);
+            case 4 -> volume.versions().setAttributes(key, VersionedStore.newest(), drawn("s3.tags", "k=v"), List.of(), ALWAYS, CALL);
+            default -> {
+                if (isVersioned) {
+                    volume.versions().setLegalHold(key, VersionedStore.newest(), random.nextBoolean(), CALL);
+                } else if (isMountable) {
+                    changeByMount(new TestTree(client, volume), key);
+                } else {
+                    volume.makeDirectory("empty" + random.nextInt(3) + "/", ALWAYS, CALL);
+                }
+            }
+        }
+    }
+
+    private void changeByMount(TestTree tree, String key) throws IOException {
+        switch (random.nextInt(3)) {
+            case 0 -> tree.create(TreePaths.ROOT_ID, "symbolic" + random.nextInt(), FileModes.LINK | 0777, key);
+            case 1 -> tree.link(key, "hard" + random.nextInt());
+            default -> tree.change(tree.idOf(key), PosixChange.newBuilder().setUid(random.nextInt(9)).setPermissions(0640));
+        }
+    }
+
+    /** Stores a file with drawn bytes and properties, and returns the bytes. */
+    byte[] put(VolumeStore volume, String key, int size) throws IOException {
+        byte[] content = new byte[size];
+        random.nextBytes(content);
+        List<MetadataItem> attributes = drawn("s3.cache-control", "max-age=");
+        PutOptions options = new PutOptions(key, "text/x-" + random.nextInt(9), drawn("by", "user"), ALWAYS, List::of, () -> attributes, ObjectLock.getDefaultInstance());
+        volume.put(options, new ByteArrayInputStream(content), size, CALL);
+        return content;
+    }
+
+    private List<MetadataItem> drawn(String name, String prefix) {
+        return List.of(MetadataItem.newBuilder().setName(name).setValue(prefix + random.nextInt(100)).build());
+    }
+
+    /**
+     * Returns all entries, each with a last digest of the bytes that were read. Clears only version numbers, inode numbers with their change
+     * times, and where the bytes are stored. So a new field of entries is compared unless somebody exempts it.
+     */
+    static Map<String, Entry> read(VolumeStore volume) throws IOException {
+        Map<String, Entry> entries = new TreeMap<>();
+        for (Entry listed : volume.list("", "", "", 1000, CALL).getEntriesList()) {
+            Entry.Builder entry = listed.toBuilder().clearVersion().clearCurrentSince().clearImplied().clearExtents().clearColdBytes().setLock(listed.getLock());
+            if (listed.hasPosix()) {
+                entry.setPosix(FileModes.portable(listed.getPosix())).getPosixBuilder().getLinksBuilder().setOtherNames(listed.getPosix().getLinks().getOtherNames());
+            }
+            entry.addDigestsBuilder().setAlgorithm("read " + Hashing.sha256().hashBytes(TestFiles.get(volume, listed.getKey(), CALL)));
+            entries.put(listed.getKey(), entry.build());
+        }
+        return entries;
+    }
+}

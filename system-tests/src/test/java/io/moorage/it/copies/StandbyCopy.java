@@ -1,0 +1,93 @@
+package io.moorage.it.copies;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import io.moorage.protocol.v1.Entry;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Map;
+import io.moorage.backup.replication.ReplicationSender;
+import io.moorage.protocol.v1.ReplicationState;
+import io.moorage.client.replication.RoleChanges;
+import io.moorage.backup.replication.ReplicationSender.SendPolicy;
+import io.moorage.backup.replication.ReplicationSender.SendResult;
+import io.moorage.protocol.v1.StandbyRequest;
+import io.moorage.protocol.v1.StandbyResponse;
+import io.moorage.backup.replication.StandbyTarget;
+import io.moorage.client.VolumeStore;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** A standby, behind a link that loses requests and answers. The sites fail over and back. */
+final class StandbyCopy implements CopyKind {
+    private static final String LOST = "lost on the link";
+
+    private final CopyScene scene;
+    private final AtomicInteger callsUntilLoss = new AtomicInteger(-1);
+    private VolumeStore standby;
+
+    StandbyCopy(CopyScene scene) {
+        this.scene = scene;
+        this.standby = scene.newVolume();
+        scene.source.replication().update(own -> RoleChanges.declarePrimary(own, "", 0));
+        standby.replication().update(RoleChanges::declareStandby);
+    }
+
+    @Override
+    public void disturb() throws Exception {
+        switch (scene.random.nextInt(2)) {
+            case 0 -> callsUntilLoss.set(1 + scene.random.nextInt(16));
+            default -> failOver();
+        }
+    }
+
+    /** The former primary has writes that the other site never got, and becomes its standby. */
+    private void failOver() throws IOException {
+        ReplicationState state = standby.replication().read().getReplication();
+        if (!state.hasBase() || state.getHasOwnWrites()) {
+            return;
+        }
+        heal();
+        VolumeStore promoted = standby;
+        promoted.replication().update(own -> RoleChanges.declarePrimary(own, "", own.getEpoch() + 1));
+        promoted.replication().rollBack(promoted.replication().read());
+        standby = scene.source;
+        standby.replication().update(RoleChanges::declareStandby);
+        scene.source = promoted;
+    }
+
+    @Override
+    public void heal() throws IOException {
+        callsUntilLoss.set(-1);
+    }
+
+    @Override
+    public boolean update() throws Exception {
+        ReplicationSender sender = new ReplicationSender(scene.client, scene.source.volume());
+        try {
+            return sender.send(new StandbyTarget(this::call), new SendPolicy(false, 0)) == SendResult.DONE
+                    && sender.backlog(scene.source.replication().read()).entries() == 0;
+        } catch (IOException e) {
+            assertThat(e).hasMessageContaining(LOST);
+            return false;
+        } finally {
+            standby.replication().rollBack(standby.replication().read());
+        }
+    }
+
+    private StandbyResponse call(StandbyRequest request, InputStream body) throws IOException {
+        crossLink();
+        StandbyResponse response = standby.replication().receive(request, body);
+        crossLink();
+        return response;
+    }
+
+    private void crossLink() throws IOException {
+        if (callsUntilLoss.decrementAndGet() == 0) {
+            throw new IOException(LOST);
+        }
+    }
+
+    @Override
+    public Map<String, Entry> read() throws IOException {
+        return CopyScene.read(standby);
+    }
+}
