@@ -152,6 +152,18 @@ is_cold() { is "$(get volume/again '{.status.coldBytes}')" $((${E2E_BULK_MIB:-12
 wait_for "$patience" "all data of the volume is cold" is_cold
 compare restored clone a again
 
+step "a file that the standby refuses is named at both sites, and arrives when there is room"
+at_west create_volume tight "replicas: 1, maxEntries: 1, role: Standby, replicateTo: {site: east}"
+create_volume tight "replicas: 3, replicateTo: {site: west}"
+await_condition volume/tight Replicating
+in_client 'mkdir /work/two; echo 1 >/work/two/1; echo 2 >/work/two/2'
+client put tight /work/two two/ /work/ledger.tight
+names_unsent() { [[ $(get volume/tight '{.status.replication.unsentKeys}') == *refused* ]] && ! holds volume/tight Replicating; }
+wait_for "$patience" "the primary names the file" names_unsent
+wait_for "$patience" "the standby names the file" at_west names_unsent
+at_west change_volume tight "maxEntries: 10"
+await_condition volume/tight Replicating
+
 step "the operator is away, and a volume with a write lease stays writable"
 change_volume photos "replicateTo: {site: west, maxLag: 1m}"
 has_lease() { [ -n "$(get volume/photos '{.status.replication.writableUntil}')" ]; }

@@ -619,7 +619,7 @@ spec:
                 properties:
                   allowMassDeletion:
                     default: false
-                    description: "If false, replication pauses while this volume has less than a tenth of the entries of the target, so that emptying it by mistake does not empty the target. Defaults to false."
+                    description: "If false, replication pauses while this volume has less than a tenth of the entries of the target, so that emptying it by mistake does not empty the target. That applies if the target has 1,000 entries or more, or would lose ten files that are older than a week. Defaults to false."
                     type: boolean
                   maxLag:
                     description: "Refuse writes while the target's latest checkpoint is older than this, such as 30m. A forced promotion waits for as long, so that two sites never both accept writes. Set it at both sites. If omitted, writes never depend on the target. Must be a duration from 30s to 24h, such as 30m."
@@ -1199,24 +1199,36 @@ spec:
                 description: Role and lag of a volume that has a second site. The condition Replicating reports problems.
                 properties:
                   checkpointTime:
-                    description: "The target has every write that was acknowledged before this time, by the primary's clock. Absent until the first copy is complete."
+                    description: "The target has every write that was acknowledged before this time, by the primary's clock, except for unsentKeys. Absent until the first copy is complete."
+                    format: date-time
+                    type: string
+                  comparisonTime:
+                    description: When the latest complete comparison of the replica bucket with the volume began.
                     format: date-time
                     type: string
                   demotionToken:
                     description: "After a demotion: the value for spec.promotion.token at the other site."
                     type: string
+                  differingObjects:
+                    description: "Number of objects that that comparison found missing or different, and had sent again."
+                    type: integer
                   divergedSnapshot:
                     description: "Snapshot with the writes that the other site never got, from the latest failback or full copy. It stays until you delete it."
                     type: string
                   epoch:
                     description: "1 for the first primary, and 1 more for each promotion that this site knows of."
                     type: integer
+                  lackedAtPromotion:
+                    description: "On a promoted standby: the keys that were unsent when it took over."
+                    items:
+                      type: string
+                    type: array
                   lagBytes:
                     description: "On a primary: sum of the sizes of the entries that have changed since checkpointTime."
                     format: int64
                     type: integer
                   lagEntries:
-                    description: "On a primary: number of keys that were written or deleted since checkpointTime."
+                    description: "On a primary: number of keys that were written or deleted since checkpointTime, or are unsent."
                     type: integer
                   lagSeconds:
                     description: "On a primary: upper bound for the age of the oldest write that the target lacks; 0 if it lacks none."
@@ -1224,6 +1236,11 @@ spec:
                   role:
                     description: "Primary, Demoting, Standby, Resyncing, Promoting or Fenced. Only a Primary accepts writes."
                     type: string
+                  unsentKeys:
+                    description: "Keys that are missing or outdated at the target, each with its reason: damaged, skipped or refused. At most 100 are named."
+                    items:
+                      type: string
+                    type: array
                   writableUntil:
                     description: "While replicateTo.maxLag is in force: the primary refuses writes from this time on, unless a later checkpoint arrives."
                     type: string
@@ -1863,7 +1880,7 @@ spec:
                 properties:
                   allowMassDeletion:
                     default: false
-                    description: "If false, replication pauses while this volume has less than a tenth of the entries of the target, so that emptying it by mistake does not empty the target. Defaults to false."
+                    description: "If false, replication pauses while this volume has less than a tenth of the entries of the target, so that emptying it by mistake does not empty the target. That applies if the target has 1,000 entries or more, or would lose ten files that are older than a week. Defaults to false."
                     type: boolean
                   maxLag:
                     description: "Refuse writes while the target's latest checkpoint is older than this, such as 30m. A forced promotion waits for as long, so that two sites never both accept writes. Set it at both sites. If omitted, writes never depend on the target. Must be a duration from 30s to 24h, such as 30m."
@@ -2443,24 +2460,36 @@ spec:
                 description: Role and lag of a volume that has a second site. The condition Replicating reports problems.
                 properties:
                   checkpointTime:
-                    description: "The target has every write that was acknowledged before this time, by the primary's clock. Absent until the first copy is complete."
+                    description: "The target has every write that was acknowledged before this time, by the primary's clock, except for unsentKeys. Absent until the first copy is complete."
+                    format: date-time
+                    type: string
+                  comparisonTime:
+                    description: When the latest complete comparison of the replica bucket with the volume began.
                     format: date-time
                     type: string
                   demotionToken:
                     description: "After a demotion: the value for spec.promotion.token at the other site."
                     type: string
+                  differingObjects:
+                    description: "Number of objects that that comparison found missing or different, and had sent again."
+                    type: integer
                   divergedSnapshot:
                     description: "Snapshot with the writes that the other site never got, from the latest failback or full copy. It stays until you delete it."
                     type: string
                   epoch:
                     description: "1 for the first primary, and 1 more for each promotion that this site knows of."
                     type: integer
+                  lackedAtPromotion:
+                    description: "On a promoted standby: the keys that were unsent when it took over."
+                    items:
+                      type: string
+                    type: array
                   lagBytes:
                     description: "On a primary: sum of the sizes of the entries that have changed since checkpointTime."
                     format: int64
                     type: integer
                   lagEntries:
-                    description: "On a primary: number of keys that were written or deleted since checkpointTime."
+                    description: "On a primary: number of keys that were written or deleted since checkpointTime, or are unsent."
                     type: integer
                   lagSeconds:
                     description: "On a primary: upper bound for the age of the oldest write that the target lacks; 0 if it lacks none."
@@ -2468,6 +2497,11 @@ spec:
                   role:
                     description: "Primary, Demoting, Standby, Resyncing, Promoting or Fenced. Only a Primary accepts writes."
                     type: string
+                  unsentKeys:
+                    description: "Keys that are missing or outdated at the target, each with its reason: damaged, skipped or refused. At most 100 are named."
+                    items:
+                      type: string
+                    type: array
                   writableUntil:
                     description: "While replicateTo.maxLag is in force: the primary refuses writes from this time on, unless a later checkpoint arrives."
                     type: string

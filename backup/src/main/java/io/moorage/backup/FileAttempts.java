@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * So reads pause only in the 30 s after a failure, and then not for five minutes.
  */
 @NullMarked
-final class FileAttempts {
+public final class FileAttempts {
     private static final int ATTEMPTS = 4;
     private static final Duration BACK_OFF = TimeScale.pause(Duration.ofSeconds(1));
     private static final long PATIENT_NANOS = BACK_OFF.multipliedBy(30).toNanos();
@@ -71,7 +71,7 @@ final class FileAttempts {
     }
 
     /** Throws unless a read may have failed for the data or the key of this one file, and the volume still lists the file. */
-    static void checkIsAboutFile(MoorageException failure, VolumeStore store, String key, CallOptions state) {
+    public static void checkIsAboutFile(MoorageException failure, VolumeStore store, String key, CallOptions state) {
         if (!isAboutData(failure) || Thread.currentThread().isInterrupted()) {
             throw failure;
         }

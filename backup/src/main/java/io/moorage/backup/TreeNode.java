@@ -1,7 +1,5 @@
 package io.moorage.backup;
 
-import java.time.DateTimeException;
-import io.moorage.protocol.v1.Original;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -16,7 +14,9 @@ import io.moorage.protocol.FileModes;
 import io.moorage.protocol.PosixMetadata;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.Original;
 import java.math.BigInteger;
+import java.time.DateTimeException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;

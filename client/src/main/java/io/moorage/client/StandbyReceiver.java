@@ -1,6 +1,5 @@
 package io.moorage.client;
 
-import io.moorage.protocol.v1.Original;
 import com.google.common.collect.Iterables;
 import com.google.common.io.ByteSource;
 import com.google.common.io.ByteStreams;
@@ -9,6 +8,7 @@ import io.moorage.client.VersionedStore.CopyOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;
 import io.moorage.client.replication.RoleChanges;
 import io.moorage.client.replication.WriteLeases;
+import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.StoreLimits;
@@ -19,6 +19,7 @@ import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.ObjectLock;
+import io.moorage.protocol.v1.Original;
 import io.moorage.protocol.v1.Part;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
@@ -30,6 +31,7 @@ import io.moorage.protocol.v1.StandbyRequest;
 import io.moorage.protocol.v1.StandbyResponse;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
+import io.moorage.protocol.v1.VolumeUsage;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -74,14 +76,48 @@ final class StandbyReceiver {
     }
 
     StandbyResponse run() throws IOException {
+        try {
+            return carryOut();
+        } catch (MoorageException e) {
+            if (e.code() != ErrorCode.ERROR_CODE_QUOTA_EXCEEDED) {
+                throw e;
+            }
+            if (!request.getUpload().isEmpty()) {
+                // The parts of a file that does not fit must not take the room of the other files.
+                replication.deleteAll(uploadDirectory(), fenced);
+            }
+            throw full(replication.read());
+        }
+    }
+
+    /** The usual advice is to delete files, which a standby refuses. */
+    private static MoorageException full(Volume volume) {
+        VolumeUsage usage = volume.getUsage();
+        List<String> limits = new ArrayList<>();
+        if (volume.getSpec().getQuotaBytes() > 0) {
+            limits.add(ByteSize.format(usage.getLogicalBytes() + usage.getKeptBytes()) + " of at most "
+                    + ByteSize.format(volume.getSpec().getQuotaBytes()) + " (spec.size)");
+        }
+        if (volume.getSpec().getQuotaEntries() > 0) {
+            limits.add((usage.getEntries() + usage.getKeptVersions()) + " of at most "
+                    + volume.getSpec().getQuotaEntries() + " entries (spec.maxEntries)");
+        }
+        return new MoorageException(
+                ErrorCode.ERROR_CODE_QUOTA_EXCEEDED,
+                "the standby holds " + String.join(" and ", limits) + "; raise its quota"
+                        + (usage.getKeptVersions() > 0 ? ", or delete or expire its noncurrent versions" : ""));
+    }
+
+    private StandbyResponse carryOut() throws IOException {
         if (request.getFence() == 0 && !request.hasGreet() && !request.hasBegin()) {
             throw invalid("fence is missing; begin a round first");
         }
         StandbyResponse.Builder response = StandbyResponse.newBuilder();
         switch (request.getOperationCase()) {
             case GREET ->
-                response.setState(replication.update(own -> RoleChanges.observe(own, request.getGreet())).toBuilder()
-                                .clearFence())
+                response.setState(RoleChanges.forPeer(
+                                replication.update(own -> RoleChanges.observe(own, request.getGreet()))))
+                        .setKnowsUnsent(true)
                         .setEncrypted(replication.read().getSpec().getForm().getKeyGeneration() > 0)
                         .setKnowsKeyNames(true)
                         .setKnowsPosixFields(true)
@@ -147,7 +183,8 @@ final class StandbyReceiver {
                                     entry.getContentType(),
                                     entry.getMetadataList(),
                                     entry.getAttributesList(),
-                                    reproducing(entry), entry.getPosix()),
+                                    reproducing(entry),
+                                    entry.getPosix()),
                             fenced);
         } else if (request.getContent().getBaseKey().isEmpty()) {
             putBody(key, entry);
@@ -302,7 +339,9 @@ final class StandbyReceiver {
     /** Keeps the times of an entry, and makes a file a hard link of those that are its links on the other site. */
     private static Precondition reproducing(Entry entry) {
         return Precondition.newBuilder()
-                .setOriginal(Original.newBuilder().setCreatedAtMs(entry.getCreatedAtMs()).setModifiedAtMs(entry.getModifiedAtMs()))
+                .setOriginal(Original.newBuilder()
+                        .setCreatedAtMs(entry.getCreatedAtMs())
+                        .setModifiedAtMs(entry.getModifiedAtMs()))
                 .setLinkTag(FileModes.linkTag(entry.getPosix()))
                 .build();
     }

@@ -102,6 +102,10 @@ public final class VolumeReplication {
         deleteAll(UPLOADS, fenced);
         String diverged = state.getDivergedSnapshot();
         String snapshot = RoleChanges.discardsWrites(state) ? diverged : "incomplete-" + state.getRevision();
+        if (state.getHasOwnWrites() && state.getIncoming().getCheckpoint().hasUnsent() && !hasSnapshot(snapshot)) {
+            // Only this site has the files that it could not send, and the round will replace or delete them.
+            store.history().createSnapshot(snapshot, STRONG);
+        }
         if (!state.hasIncoming() || state.getIncoming().getBaseId() != 0) {
             restore(state.getBase().getVersion(), hasSnapshot(snapshot) ? "" : snapshot, fenced);
         } else if (volume.getUsage().getEntries() > 0) {

@@ -11,6 +11,7 @@ import io.fabric8.generator.annotation.Size;
 import io.fabric8.generator.annotation.ValidationRule;
 import io.moorage.crds.CommonTypes.Reference;
 import io.soabase.recordbuilder.core.RecordBuilder;
+import java.util.List;
 
 /** The fields of StorageClusters and Volumes for the replication to a second site. */
 public final class SiteTypes {
@@ -91,7 +92,7 @@ public final class SiteTypes {
             String volume,
 
             @JsonPropertyDescription(
-                    "If false, replication pauses while this volume has less than a tenth of the entries of the target, so that emptying it by mistake does not empty the target.")
+                    "If false, replication pauses while this volume has less than a tenth of the entries of the target, so that emptying it by mistake does not empty the target. That applies if the target has 1,000 entries or more, or would lose ten files that are older than a week.")
             @Default("false")
             Boolean allowMassDeletion,
 
@@ -142,7 +143,7 @@ public final class SiteTypes {
             Long epoch,
 
             @JsonPropertyDescription(
-                    "The target has every write that was acknowledged before this time, by the primary's clock. Absent until the first copy is complete.")
+                    "The target has every write that was acknowledged before this time, by the primary's clock, except for unsentKeys. Absent until the first copy is complete.")
             String checkpointTime,
 
             @JsonPropertyDescription(
@@ -153,7 +154,8 @@ public final class SiteTypes {
                     "On a primary: sum of the sizes of the entries that have changed since checkpointTime.")
             Long lagBytes,
 
-            @JsonPropertyDescription("On a primary: number of keys that were written or deleted since checkpointTime.")
+            @JsonPropertyDescription(
+                    "On a primary: number of keys that were written or deleted since checkpointTime, or are unsent.")
             Long lagEntries,
 
             @JsonPropertyDescription(
@@ -165,5 +167,19 @@ public final class SiteTypes {
 
             @JsonPropertyDescription(
                     "Snapshot with the writes that the other site never got, from the latest failback or full copy. It stays until you delete it.")
-            String divergedSnapshot) {}
+            String divergedSnapshot,
+
+            @JsonPropertyDescription(
+                    "Keys that are missing or outdated at the target, each with its reason: damaged, skipped or refused. At most 100 are named.")
+            List<String> unsentKeys,
+
+            @JsonPropertyDescription("On a promoted standby: the keys that were unsent when it took over.")
+            List<String> lackedAtPromotion,
+
+            @JsonPropertyDescription("When the latest complete comparison of the replica bucket with the volume began.")
+            String comparisonTime,
+
+            @JsonPropertyDescription(
+                    "Number of objects that that comparison found missing or different, and had sent again.")
+            Long differingObjects) {}
 }

@@ -61,10 +61,7 @@ final class WantedJobs {
             case RESTORE -> List.of(new RestoreJob(cluster, latest));
             case MAINTENANCE -> List.of(new MaintenanceJob(cluster, latest));
             case ERASURE -> List.of(new ColdPurgeJob(cluster, spec));
-            case REPLICATION -> {
-                ReplicationJob job = new ReplicationJob(cluster, spec);
-                yield List.of(job, job.companion());
-            }
+            case REPLICATION -> new ReplicationJob(cluster, spec).withCompanions();
             case WORK_NOT_SET ->
                 throw new IllegalArgumentException("this mover does not know the work of job " + spec.getId()
                         + "; remove spec.mover.image, so that it runs the operator's release");

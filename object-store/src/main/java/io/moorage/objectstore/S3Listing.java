@@ -41,11 +41,16 @@ public final class S3Listing {
 
     /** Returns the keys of all objects that a request selects. */
     public static Stream<String> keys(S3Client s3, ListObjectsV2Request first) {
+        return objects(s3, first).map(S3Object::key);
+    }
+
+    /** Returns all objects that a request selects. */
+    public static Stream<S3Object> objects(S3Client s3, ListObjectsV2Request first) {
         return items(first, request -> {
             var page = s3.listObjectsV2(request);
             return new Page<>(
                     request,
-                    page.contents().stream().map(S3Object::key).toList(),
+                    page.contents(),
                     Objects.equals(page.isTruncated(), true),
                     Optional.ofNullable(Strings.emptyToNull(page.nextContinuationToken()))
                             .map(token -> request.copy(next -> next.continuationToken(token))));

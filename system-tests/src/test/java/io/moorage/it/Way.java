@@ -17,6 +17,7 @@ import io.moorage.backup.replication.StandbyTarget;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.replication.RoleChanges;
+import io.moorage.client.replication.UnsentKeys;
 import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.it.ConsoleAccessTest.Login;
 import io.moorage.objectstore.TargetLocation.Credential;
@@ -394,6 +395,15 @@ enum Way {
                             new StandbyTarget(
                                     new StandbyConnection(S3Fixture.api().toString(), scene.standby, key)),
                             new SendPolicy(false, 0));
+            List<String> unsent = UnsentKeys.describe(store(scene.origin)
+                    .replication()
+                    .read()
+                    .getReplication()
+                    .getBase()
+                    .getUnsent());
+            if (!unsent.isEmpty()) {
+                throw new IOException(unsent.toString());
+            }
         }
 
         @Override

@@ -30,6 +30,16 @@ public record VolumeCheck(
         List<String> unreadableElsewhere,
         List<String> unchecked,
         List<String> unasked) {
+    static final VolumeCheck NOTHING = new VolumeCheck(
+            CheckReferencesResponse.getDefaultInstance(),
+            ExtentAudit.Findings.NONE,
+            0,
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of());
+
     /**
      * A part of a check.
      *
@@ -58,6 +68,18 @@ public record VolumeCheck(
         }
     }
 
+    VolumeCheck withFaults(List<String> more) {
+        return new VolumeCheck(
+                references,
+                extents,
+                coldExtents,
+                coldFaults,
+                unreadableKeys,
+                unreadableElsewhere,
+                Stream.concat(unchecked.stream(), more.stream()).toList(),
+                unasked);
+    }
+
     /** Returns all findings but the {@link #unreadableKeys} and the differences in {@link #extents}. */
     public List<String> faults() {
         return Stream.of(references.getFaultsList(), coldFaults, unreadableElsewhere, unchecked, unasked)
@@ -76,6 +98,9 @@ public record VolumeCheck(
 
     /** Like {@link #run}, for a part. A part that has failed can be repeated. */
     public static Part runPart(MoorageClient client, VolumeRef volume, Request request) {
-        return new CheckSteps(client, volume, request).run();
+        return BucketCheck.after(
+                () -> new CheckSteps(client, volume, request).run(),
+                client.store(volume).replication(),
+                request);
     }
 }

@@ -26,6 +26,7 @@ public final class JobKindLabels {
             "cold-count",
             "maintenance",
             "lifecycle",
+            "bucket-audit",
             "audit",
             "survey");
 

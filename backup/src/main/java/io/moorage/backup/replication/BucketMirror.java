@@ -2,12 +2,12 @@ package io.moorage.backup.replication;
 
 import com.google.common.collect.Maps;
 import com.google.common.util.concurrent.Uninterruptibles;
-import com.google.protobuf.TextFormat;
 import io.moorage.backup.replication.ReplicationTarget.SharedPrefix;
-import io.moorage.backup.replication.ReplicationTarget.Shortfall;
 import io.moorage.client.EntryReader;
+import io.moorage.client.MoorageException;
 import io.moorage.client.RangeInputStream;
 import io.moorage.client.replication.RoleChanges;
+import io.moorage.client.replication.UnsentKeys;
 import io.moorage.objectstore.S3Listing;
 import io.moorage.protocol.Pace;
 import io.moorage.protocol.v1.BeginRound;
@@ -15,6 +15,7 @@ import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.SiteRole;
+import io.moorage.protocol.v1.UnsentList;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -86,29 +87,22 @@ public final class BucketMirror implements ReplicationTarget {
                 .build();
     }
 
-    private record Marker(ReplicationState state, String refusals) {}
-
-    private Marker readMarker() throws IOException {
+    private String readMarker() throws IOException {
         try (InputStream content =
                 s3.getObject(request -> request.bucket(bucket).key(MARKER))) {
-            String[] parts = new String(content.readNBytes(MAX_MARKER_BYTES), StandardCharsets.UTF_8)
-                    .split("(?m)^" + BucketRefusals.COMMENT, 2);
-            return new Marker(TextFormat.parse(parts[0], ReplicationState.class), parts.length > 1 ? parts[1] : "");
+            return new String(content.readNBytes(MAX_MARKER_BYTES), StandardCharsets.UTF_8);
         } catch (NoSuchKeyException e) {
-            return new Marker(ReplicationState.getDefaultInstance(), "");
+            return "";
         }
     }
 
     private ReplicationState loadMarker() throws IOException {
-        Marker marker = readMarker();
-        refusals.load(marker.refusals());
-        return marker.state();
+        return refusals.parse(readMarker());
     }
 
     private ReplicationState writeMarker(ReplicationState.Builder state) throws IOException {
         ReplicationState next = state.setRevision(state.getRevision() + 1).build();
-        byte[] text =
-                (TextFormat.printer().printToString(next) + refusals.toComment()).getBytes(StandardCharsets.UTF_8);
+        byte[] text = refusals.print(next).getBytes(StandardCharsets.UTF_8);
         Runnable write = () -> s3.putObject(
                 request -> request.bucket(bucket).key(MARKER).contentMD5(Md5Utils.md5AsBase64(text)),
                 RequestBody.fromBytes(text));
@@ -145,9 +139,11 @@ public final class BucketMirror implements ReplicationTarget {
             next.clearIncoming().getBaseBuilder().clearId();
             refusals.clear();
             writeMarker(next);
-            deleteOthers(isWanted);
+            UnsentList undeleted = deleteOthers(isWanted);
             round = ReplicationRound.newBuilder()
-                    .setCheckpoint(round.getCheckpoint().toBuilder().clearSkippedEntries())
+                    .setCheckpoint(round.getCheckpoint().toBuilder()
+                            .clearSkippedEntries()
+                            .setUnsent(undeleted))
                     .build();
         }
         return writeMarker(next.setIncoming(round));
@@ -180,16 +176,25 @@ public final class BucketMirror implements ReplicationTarget {
                         .build());
     }
 
-    private void deleteOthers(Predicate<String> isWanted) throws IOException {
+    /** Returns the keys whose deletion the store has refused. */
+    private UnsentList deleteOthers(Predicate<String> isWanted) throws IOException {
+        UnsentKeys refused = new UnsentKeys(UnsentList.getDefaultInstance());
         for (Iterator<String> keys = allKeys().iterator(); keys.hasNext(); ) {
             String key = keys.next();
             if (MirroredObjects.isPortable(key) && !isWanted.test(key)) {
-                delete(key);
+                try {
+                    delete(key);
+                } catch (KeyRefusedException e) {
+                    if (!refused.add(KeyTransfer.refused(key, e))) {
+                        throw e;
+                    }
+                }
             }
         }
         S3Listing.uploads(
                         s3, ListMultipartUploadsRequest.builder().bucket(bucket).build())
                 .forEach(this::abort);
+        return refused.toProto();
     }
 
     @Override
@@ -212,9 +217,7 @@ public final class BucketMirror implements ReplicationTarget {
             }
         }
         if (refusal.isPresent()) {
-            refusals.add(entry.getKey(), refusal.get());
-        } else {
-            refusals.remove(entry.getKey());
+            throw BucketRefusals.translate(refusal.get());
         }
     }
 
@@ -228,6 +231,11 @@ public final class BucketMirror implements ReplicationTarget {
                 abandonUploads(reader.entry().getKey());
             }
             return Optional.of(e);
+        } catch (MoorageException e) {
+            if (hasParts(reader.entry())) {
+                abandonUploads(reader.entry().getKey());
+            }
+            throw e;
         }
     }
 
@@ -341,7 +349,9 @@ public final class BucketMirror implements ReplicationTarget {
 
     @Override
     public void delete(ReplicationState session, String key) throws IOException {
-        delete(key);
+        if (MirroredObjects.isPortable(key)) {
+            delete(key);
+        }
     }
 
     private void delete(String key) throws IOException {
@@ -351,15 +361,13 @@ public final class BucketMirror implements ReplicationTarget {
             // Google answers 404 if an earlier attempt has deleted the object.
         } catch (S3Exception e) {
             if (!BucketRefusals.isRefusal(e) || !isAbsent(key)) {
-                refusals.add(key, e);
-                return;
+                throw BucketRefusals.translate(e);
             }
         }
-        refusals.remove(key);
     }
 
     /** A store that refuses a name has no object of it. */
-    private boolean isAbsent(String key) {
+    boolean isAbsent(String key) {
         try {
             s3.headObject(request -> request.bucket(bucket).key(key));
             return false;
@@ -370,13 +378,8 @@ public final class BucketMirror implements ReplicationTarget {
     }
 
     @Override
-    public List<String> keysToRepeat() {
-        return refusals.dueKeys();
-    }
-
-    @Override
-    public Shortfall shortfall() {
-        return refusals.shortfall();
+    public String tagsRefusal() {
+        return refusals.tagsReason();
     }
 
     @Override
@@ -398,7 +401,7 @@ public final class BucketMirror implements ReplicationTarget {
     }
 
     private ReplicationState.Builder ownMarker(ReplicationState session) throws IOException {
-        ReplicationState marker = readMarker().state();
+        ReplicationState marker = new BucketRefusals().parse(readMarker());
         if (marker.getFence() != session.getFence()) {
             throw anotherSender();
         }

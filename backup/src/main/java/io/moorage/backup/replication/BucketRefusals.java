@@ -1,6 +1,5 @@
 package io.moorage.backup.replication;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -8,34 +7,34 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.base.Ascii;
 import com.google.common.base.CharMatcher;
+import com.google.common.base.Preconditions;
 import com.google.common.base.Strings;
-import io.moorage.backup.replication.ReplicationTarget.Shortfall;
+import com.google.protobuf.TextFormat;
+import io.moorage.client.replication.UnsentKeys;
 import io.moorage.objectstore.StoreFailures;
+import io.moorage.protocol.v1.ReplicationState;
+import io.moorage.protocol.v1.SiteCheckpoint;
+import io.moorage.protocol.v1.UnsentKey;
+import io.moorage.protocol.v1.UnsentList;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.HashMap;
-import java.util.List;
+import java.util.Base64;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
- * What a bucket has refused: tags, and single keys. Stores differ in the names and headers that they take, so only their answer tells.
- * Replication continues with the other keys, reports the refused ones, and tries them again.
+ * Tells a bucket's refusals from its failures. Stores differ in the names and headers that they take, so only their answer tells.
  *
- * <p>The refusals are saved in the marker together with the position of the round, so none is forgotten. They are a comment there, which
- * earlier releases skip. Thread-safe.
+ * <p>Refused tags and the unsent keys are saved in the marker together with the position of the round, so none is forgotten. They are a
+ * comment there, because earlier releases fail on fields that they do not know. Thread-safe.
  */
 @NullMarked
 final class BucketRefusals {
     /** Begins the line of the marker. */
     static final String COMMENT = "# refused: ";
-    /** With more refused keys, the fault is not that of single keys, and replication stops. */
-    static final int MAX_KEYS = 100;
 
     private static final int MAX_REASON_CHARS = 200;
     private static final Duration RETRY_AFTER = Duration.ofMinutes(5);
@@ -54,8 +53,6 @@ final class BucketRefusals {
             "RequestTimeout",
             "RequestTimeTooSkewed");
 
-    private final SortedMap<String, String> reasonsByKey = new TreeMap<>();
-    private final Map<String, Long> refusedAtNanos = new HashMap<>();
     /** Empty if no object lacks its tags. */
     private String tagsReason = "";
 
@@ -72,39 +69,12 @@ final class BucketRefusals {
                 : Strings.nullToEmpty(failure.awsErrorDetails().errorCode());
     }
 
-    /**
-     * Records that a key could not be written or deleted.
-     *
-     * @throws IOException if the failure is no refusal, or one too many
-     */
-    synchronized void add(String key, S3Exception failure) throws IOException {
+    /** Returns the exception for a key that could not be written or deleted. */
+    static IOException translate(S3Exception failure) {
         String reason = StoreFailures.describe(failure);
-        if (!isRefusal(failure)) {
-            throw new IOException(reason, failure);
-        }
-        if (reasonsByKey.size() >= MAX_KEYS && !reasonsByKey.containsKey(key)) {
-            throw new IOException(
-                    reason + "; the bucket has refused " + MAX_KEYS
-                            + " other keys too, so replication waits. Correct its"
-                            + " permissions; or change these files, remove spec.replicateTo and add it again",
-                    failure);
-        }
-        reasonsByKey.put(key, shorten(reason));
-        refusedAtNanos.put(key, System.nanoTime());
-    }
-
-    synchronized void remove(String key) {
-        reasonsByKey.remove(key);
-        refusedAtNanos.remove(key);
-    }
-
-    /** Returns the keys whose next attempt is due. */
-    synchronized List<String> dueKeys() {
-        long now = System.nanoTime();
-        refusedAtNanos.values().removeIf(time -> now - time > RETRY_AFTER.toNanos());
-        return reasonsByKey.keySet().stream()
-                .filter(key -> !refusedAtNanos.containsKey(key))
-                .toList();
+        return isRefusal(failure)
+                ? new ReplicationTarget.KeyRefusedException(shorten(reason))
+                : new IOException(reason, failure);
     }
 
     /** Records that the store took an object only without its tags. */
@@ -122,47 +92,73 @@ final class BucketRefusals {
         return tagsReason.isEmpty() || System.nanoTime() - nextTagsNanos >= 0;
     }
 
-    synchronized Shortfall shortfall() {
-        return new Shortfall(
-                new TreeMap<>(reasonsByKey), Optional.of(tagsReason).filter(text -> !text.isEmpty()));
+    synchronized String tagsReason() {
+        return tagsReason;
     }
 
     synchronized void clear() {
-        reasonsByKey.clear();
         tagsReason = "";
     }
 
-    /** Returns the line for the marker; empty if nothing was refused. */
-    synchronized String toComment() throws IOException {
-        if (reasonsByKey.isEmpty() && tagsReason.isEmpty()) {
-            return "";
+    /** Returns the text of the marker. */
+    synchronized String print(ReplicationState state) throws IOException {
+        ReplicationState.Builder plain = state.toBuilder();
+        ObjectNode saved = JSON.createObjectNode();
+        if (!tagsReason.isEmpty()) {
+            saved.put("tags", tagsReason);
         }
-        ObjectNode saved = JSON.createObjectNode().put("tags", tagsReason);
-        reasonsByKey.forEach(saved.putObject("keys")::put);
-        return COMMENT + JSON.writeValueAsString(saved) + "\n";
+        checkpoints(plain).forEach((name, checkpoint) -> {
+            if (checkpoint.hasUnsent()) {
+                saved.put(name, checkpoint.getUnsent().toByteArray());
+                checkpoint.clearUnsent();
+            }
+        });
+        return TextFormat.printer().printToString(plain)
+                + (saved.isEmpty() ? "" : COMMENT + JSON.writeValueAsString(saved) + "\n");
     }
 
-    /**
-     * Replaces the refusals by the saved ones. Anybody who can write to the bucket may have written them.
-     *
-     * @param json what follows {@link #COMMENT}; may be empty
-     */
-    synchronized void load(String json) throws IOException {
-        JsonNode saved;
+    /** Reads the text of a marker, and takes over its refusal of tags. Anybody who can write to the bucket may have written it. */
+    synchronized ReplicationState parse(String marker) throws IOException {
+        String[] parts = marker.split("(?m)^" + COMMENT, 2);
+        ReplicationState.Builder state = TextFormat.parse(parts[0], ReplicationState.class).toBuilder();
         try {
-            saved = JSON.readTree(json);
-        } catch (JsonProcessingException e) {
+            JsonNode saved = JSON.readTree(parts.length > 1 ? parts[1] : "");
+            tagsReason = shorten(saved.path("tags").asText());
+            for (Map.Entry<String, SiteCheckpoint.Builder> each :
+                    checkpoints(state).entrySet()) {
+                UnsentList.Builder list = UnsentList.newBuilder()
+                        .mergeFrom(Base64.getDecoder()
+                                .decode(saved.path(each.getKey()).asText()));
+                // Earlier releases saved the refused keys in this form.
+                saved.path("keys").properties().stream()
+                        .filter(key -> !key.getKey().isEmpty() && MirroredObjects.isPortable(key.getKey()))
+                        .limit(UnsentKeys.MAX_KEYS)
+                        .forEach(key -> list.addKeysBuilder()
+                                .setKey(key.getKey())
+                                .setCause(UnsentKey.Cause.CAUSE_REFUSED)
+                                .setDetail(shorten(key.getValue().asText())));
+                Preconditions.checkArgument(list.getKeysCount() <= UnsentKeys.MAX_KEYS);
+                if (list.build().getSerializedSize() > 0) {
+                    each.getValue().setUnsent(list);
+                }
+            }
+        } catch (IOException | IllegalArgumentException e) {
             throw new IOException(
                     "the line '" + COMMENT.strip() + "' of " + BucketMirror.MARKER + " is damaged; delete that line",
                     e);
         }
-        clear();
-        tagsReason = shorten(saved.path("tags").asText());
-        saved.path("keys").properties().stream()
-                .filter(key -> !key.getKey().isEmpty() && MirroredObjects.isPortable(key.getKey()))
-                .limit(MAX_KEYS)
-                .forEach(key ->
-                        reasonsByKey.put(key.getKey(), shorten(key.getValue().asText())));
+        return state.build();
+    }
+
+    private static Map<String, SiteCheckpoint.Builder> checkpoints(ReplicationState.Builder state) {
+        Map<String, SiteCheckpoint.Builder> checkpoints = new TreeMap<>();
+        if (state.hasBase()) {
+            checkpoints.put("base", state.getBaseBuilder());
+        }
+        if (state.hasIncoming()) {
+            checkpoints.put("incoming", state.getIncomingBuilder().getCheckpointBuilder());
+        }
+        return checkpoints;
     }
 
     private static String shorten(String reason) {

@@ -14,6 +14,7 @@ import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Difference;
 import io.moorage.protocol.v1.DifferencePage;
 import io.moorage.protocol.v1.DifferenceQuery;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListResponse;
 import java.time.Duration;
@@ -48,8 +49,21 @@ final class ChangedKeys {
     /**
      * @param size in the newer state; 0 if the key was deleted
      * @param origin the key of the older state that probably has the same content. Only a hint
+     * @param successor the key of the newer state to which this key's file was probably renamed or copied; "" if there is none
      */
-    record ChangedKey(String key, long size, String origin) {}
+    record ChangedKey(String key, long size, String origin, String successor) {
+        ChangedKey(String key, long size, String origin) {
+            this(key, size, origin, "");
+        }
+
+        static ChangedKey of(Entry entry) {
+            return new ChangedKey(entry.getKey(), entry.getSize(), entry.getKey());
+        }
+
+        private ChangedKey withSuccessor(Map<String, String> successors) {
+            return new ChangedKey(key, size, origin, successors.getOrDefault(key, ""));
+        }
+    }
 
     /** @param next where the next page starts; "" if this is the last one */
     private record Page<T>(List<T> items, String next) {}
@@ -67,19 +81,21 @@ final class ChangedKeys {
         return paged(startAfter, after -> {
             ListResponse page = store.list("", "", after, PAGE, READ.withAsOfVersion(version));
             return new Page<>(
-                    page.getEntriesList().stream()
-                            .map(entry -> new ChangedKey(entry.getKey(), entry.getSize(), entry.getKey()))
-                            .toList(),
+                    page.getEntriesList().stream().map(ChangedKey::of).toList(),
                     page.getTruncated() ? page.getNextStartAfter() : "");
         });
     }
 
     /** Returns the changed keys that follow a key. This client must have seen both versions, because any replica serves the feed. */
     Iterator<ChangedKey> between(long from, long to, String startAfter) {
+        Map<String, String> successors = new HashMap<>();
         try {
-            Optional<NavigableMap<String, ChangedKey>> keys = readFeed(from, to == PRESENT ? Long.MAX_VALUE : to);
+            Optional<NavigableMap<String, ChangedKey>> keys =
+                    readFeed(from, to == PRESENT ? Long.MAX_VALUE : to, successors);
             if (keys.isPresent()) {
-                return keys.get().tailMap(startAfter, false).values().iterator();
+                return Iterators.transform(
+                        keys.get().tailMap(startAfter, false).values().iterator(),
+                        key -> key.withSuccessor(successors));
             }
         } catch (MoorageException e) {
             if (e.code() != ErrorCode.ERROR_CODE_COMPACTED) {
@@ -88,16 +104,25 @@ final class ChangedKeys {
         }
         // The present state is only measured, never sent.
         Map<Long, String> removed = to == PRESENT ? Map.of() : removedByContent(from, to);
+        successors.clear();
+        if (!removed.isEmpty()) {
+            differences(from, to, "").forEachRemaining(each -> {
+                if (each.hasTo() && removed.containsKey(each.getContentId())) {
+                    successors.put(removed.get(each.getContentId()), each.getKey());
+                }
+            });
+        }
         return Iterators.transform(
                 differences(from, to, startAfter),
                 each -> new ChangedKey(
-                        each.getKey(),
-                        each.getTo().getSize(),
-                        removed.getOrDefault(each.getContentId(), each.getKey())));
+                                each.getKey(),
+                                each.getTo().getSize(),
+                                removed.getOrDefault(each.getContentId(), each.getKey()))
+                        .withSuccessor(successors));
     }
 
     /** Returns empty if the changes need too much memory. */
-    private Optional<NavigableMap<String, ChangedKey>> readFeed(long from, long to) {
+    private Optional<NavigableMap<String, ChangedKey>> readFeed(long from, long to, Map<String, String> successors) {
         NavigableMap<String, ChangedKey> keys = new TreeMap<>(StoreLimits.KEY_ORDER);
         Position position = Position.after(from);
         long bytes = 0;
@@ -111,9 +136,11 @@ final class ChangedKeys {
                         || change.getKind() == ChangeKind.CHANGE_KIND_COPIED;
                 String source = isFromOther ? change.getOtherKey() : change.getKey();
                 ChangedKey earlier = keys.get(source);
-                keys.put(
-                        change.getKey(),
-                        new ChangedKey(change.getKey(), change.getSize(), earlier == null ? source : earlier.origin));
+                String origin = earlier == null ? source : earlier.origin;
+                keys.put(change.getKey(), new ChangedKey(change.getKey(), change.getSize(), origin));
+                if (isFromOther) {
+                    successors.put(origin, change.getKey());
+                }
                 bytes += BYTES_PER_KEY + change.getKey().length() + source.length();
             }
             if (!page.more()) {
@@ -140,7 +167,8 @@ final class ChangedKeys {
     private Iterator<Difference> differences(long from, long to, String startAfter) {
         DifferenceQuery.Builder query = DifferenceQuery.newBuilder()
                 .setFromVersion(from)
-                .setToVersion(to).setExact(true)
+                .setToVersion(to)
+                .setExact(true)
                 .setLimit(PAGE);
         return paged(startAfter, after -> {
             DifferencePage page =

@@ -1,8 +1,8 @@
 package io.moorage.backup.replication;
 
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.PosixMetadata;
-import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +21,7 @@ final class MirroredObjects {
     /** Amazon allows 8 KiB for all headers, including the signature. */
     private static final int MAX_HEADER_BYTES = 6144;
 
-    private static final String METADATA = "x-amz-meta-";
+    static final String METADATA = "x-amz-meta-";
     /** Control characters, and path segments that stores and proxies refuse or normalise, perhaps to a path in another bucket. */
     private static final Pattern UNPORTABLE = Pattern.compile("\\p{Cntrl}|^/|//|(^|/)\\.\\.?(/|$)");
     /** A token of RFC 9110, 5.6.2. */

@@ -7,18 +7,25 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeReplication;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.replication.RoleChanges;
+import io.moorage.client.replication.UnsentKeys;
 import io.moorage.client.replication.WriteLeases;
 import io.moorage.protocol.v1.BeginRound;
+import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.SiteCheckpoint;
 import io.moorage.protocol.v1.SiteRole;
+import io.moorage.protocol.v1.UnsentKey;
+import io.moorage.protocol.v1.UnsentList;
 import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Sends a volume to the other site in rounds, as ZFS and Ceph RBD mirror snapshots.
@@ -31,13 +38,23 @@ import java.util.Optional;
  * </ol>
  *
  * <p>So the target moves through states of the primary in their order, and a key that changes many times in a round is sent once. The
- * checkpoints are in the volume and the position within a round is in the target: this class keeps nothing. Thread-safe.
+ * checkpoints are in the volume and the position within a round is in the target: this class keeps nothing that a restart must
+ * not lose. Keys that cannot be sent do not stop a round: see {@link UnsentKeys}. Thread-safe, with one caller of {@link #send} at a time.
  */
 public final class ReplicationSender {
     /** An idle volume gets a checkpoint this often, so that the standby can tell silence from a broken link. */
     private static final Duration HEARTBEAT = Duration.ofMinutes(1);
     /** A volume that has shrunk by more than this factor since the target's checkpoint counts as emptied. */
     private static final int MASS_DELETION_FACTOR = 10;
+    /** An inbox or a test empties its volume too. So that counts only if the target has this many entries, or a few old ones. */
+    private static final int MANY_ENTRIES = 1000;
+
+    private static final int FEW_ENTRIES = 10;
+    private static final Duration OLD = Duration.ofDays(7);
+
+    private static final Duration MIN_RETRY_PAUSE = Duration.ofSeconds(20);
+    /** The pause after attempts at unsent keys is at least their duration times this factor, because they delay the other keys. */
+    private static final int RETRY_PAUSE_FACTOR = 10;
 
     /** What a call of {@link #send} has reached. */
     public enum SendResult {
@@ -72,11 +89,22 @@ public final class ReplicationSender {
     private final VolumeStore store;
     private final VolumeReplication replication;
     private final ChangedKeys changes;
+    private final BucketComparison comparison;
+    /** See {@link KeyTransfer}. Bounded as the hints of {@link ChangedKeys} are. */
+    private final Set<String> renamed = ConcurrentHashMap.newKeySet();
+
+    private volatile long nextRetryNanos = System.nanoTime();
 
     public ReplicationSender(MoorageClient client, VolumeRef volume) {
         this.store = client.store(volume);
         this.replication = store.replication();
         this.changes = new ChangedKeys(store, client.kv(volume));
+        this.comparison = new BucketComparison(store);
+    }
+
+    /** Returns the comparison whose findings the rounds of this sender mend and record. */
+    public BucketComparison comparison() {
+        return comparison;
     }
 
     /**
@@ -104,10 +132,11 @@ public final class ReplicationSender {
         if (!RoleChanges.isSender(before)) {
             return SendResult.DONE;
         }
-        ReplicationState peer = target.greet(withoutFence(before));
+        ReplicationState peer = target.greet(RoleChanges.forPeer(before));
         // Read after the target's state: otherwise a stalled sender could miss their common checkpoint, and begin a
         // full copy.
-        ReplicationState own = replication.update(state -> acknowledge(RoleChanges.observe(state, peer), peer));
+        ReplicationState own =
+                replication.update(state -> noteKind(acknowledge(RoleChanges.observe(state, peer), peer), target));
         if (!RoleChanges.isSender(own)) {
             return SendResult.DONE;
         }
@@ -124,6 +153,7 @@ public final class ReplicationSender {
                 && own.getPending().getId()
                         == peer.getIncoming().getCheckpoint().getId();
         if (!isResumed) {
+            renamed.clear();
             if (isOutdated(own, peer)) {
                 return SendResult.SOURCE_OUTDATED;
             }
@@ -138,6 +168,13 @@ public final class ReplicationSender {
         return runRound(target, restricted.equals(own) ? own : replication.set(restricted), peer, isResumed);
     }
 
+    private static ReplicationState noteKind(ReplicationState own, ReplicationTarget target) {
+        return (target instanceof BucketMirror
+                        ? own.toBuilder().setBucket(own.getBucket())
+                        : own.toBuilder().clearBucket())
+                .build();
+    }
+
     /** Catches up with a commit whose answer was lost. */
     private static ReplicationState acknowledge(ReplicationState own, ReplicationState peer) {
         return RoleChanges.findCheckpoint(peer, own.getPending().getId())
@@ -146,9 +183,8 @@ public final class ReplicationSender {
     }
 
     private static ReplicationState committed(ReplicationState own, SiteCheckpoint atTarget) {
-        SiteCheckpoint checkpoint = own.getPending().toBuilder()
-                .setSkippedEntries(atTarget.getSkippedEntries())
-                .build();
+        SiteCheckpoint checkpoint =
+                UnsentKeys.copy(atTarget, own.getPending().toBuilder()).build();
         return WriteLeases.commit(own.toBuilder(), checkpoint).clearPending().build();
     }
 
@@ -177,7 +213,18 @@ public final class ReplicationSender {
                 && own.getLease().getDurationMs() == policy.maxLagMs
                 && (own.hasLease() || !peer.hasLease())
                 && Math.abs(ageMs(own.getBase())) < policy.heartbeatMs()
+                && !hasRetries(peer.getBase().getUnsent())
+                && comparison
+                        .findings()
+                        .filter(found -> found.isUrgent(own.getBucket()))
+                        .isEmpty()
                 && !changedSince(own.getBase()).hasNext();
+    }
+
+    private boolean hasRetries(UnsentList unsent) {
+        return (System.nanoTime() - nextRetryNanos >= 0
+                        && unsent.getKeysList().stream().anyMatch(UnsentKeys::isRetried))
+                || new UnsentKeys(unsent).canNarrowRange();
     }
 
     /** Detects a volume that went back in time, as after the recovery of a lost majority. The target has the only copy of some writes. */
@@ -188,52 +235,97 @@ public final class ReplicationSender {
                 && peer.getBase().getTimeMs() > own.getBase().getTimeMs();
     }
 
-    private static boolean isEmptied(ReplicationState own, ReplicationState peer) {
-        return own.getLineage() == peer.getLineage()
-                && own.getPending().getEntries() * MASS_DELETION_FACTOR
-                        < peer.getBase().getEntries();
+    private boolean isEmptied(ReplicationState own, ReplicationState peer) {
+        long left = own.getPending().getEntries();
+        long former = peer.getBase().getEntries();
+        if (own.getLineage() != peer.getLineage() || left * MASS_DELETION_FACTOR >= former || former < FEW_ENTRIES) {
+            return false;
+        }
+        if (former >= MANY_ENTRIES || own.getBase().getId() != peer.getBase().getId()) {
+            return true;
+        }
+        long oldMs = own.getPending().getTimeMs() - OLD.toMillis();
+        return countFilesBefore(oldMs, own.getBase()) - countFilesBefore(oldMs, own.getPending()) >= FEW_ENTRIES;
+    }
+
+    private long countFilesBefore(long timeMs, SiteCheckpoint state) {
+        return store
+                .list("", "", "", MANY_ENTRIES, ChangedKeys.READ.withAsOfVersion(state.getVersion()))
+                .getEntriesList()
+                .stream()
+                .filter(entry -> entry.getKind() == EntryKind.ENTRY_KIND_FILE && entry.getCreatedAtMs() < timeMs)
+                .count();
+    }
+
+    /** Returns the checkpoint that a round starts from; the default instance for a full copy. */
+    private static SiteCheckpoint commonCheckpoint(ReplicationState own, ReplicationState peer) {
+        return RoleChanges.findCheckpoint(peer, own.getBase().getId())
+                // A former primary that missed the answer to its commit does not know what was unsent.
+                .map(common -> common.hasUnsent() ? common : own.getBase())
+                // It may have files that this site lacks and cannot name.
+                .filter(common -> !peer.getHasOwnWrites()
+                        || common.getUnsent().getUnlistedFirst().isEmpty())
+                .orElse(SiteCheckpoint.getDefaultInstance());
     }
 
     private SendResult runRound(
             ReplicationTarget target, ReplicationState own, ReplicationState peer, boolean isResumed)
             throws IOException, InterruptedException {
-        SiteCheckpoint common =
-                RoleChanges.findCheckpoint(peer, own.getBase().getId()).orElse(SiteCheckpoint.getDefaultInstance());
+        SiteCheckpoint common = commonCheckpoint(own, peer);
         BeginRound begin = BeginRound.newBuilder()
-                .setSender(withoutFence(own))
+                .setSender(RoleChanges.forPeer(own))
                 .setExpectedRevision(peer.getRevision())
                 .setRound(ReplicationRound.newBuilder()
                         .setBaseId(common.getId())
-                        .setCheckpoint(own.getPending().toBuilder().setSkippedEntries(common.getSkippedEntries())))
+                        .setCheckpoint(UnsentKeys.copy(common, own.getPending().toBuilder())))
                 .build();
         CallOptions pending = ChangedKeys.READ.withAsOfVersion(own.getPending().getVersion());
+        List<String> keptNames = peer.getBase().getUnsent().getKeysList().stream()
+                .filter(key -> !key.getRenamedTo().isEmpty())
+                .map(UnsentKey::getKey)
+                .toList();
         ReplicationState session = target.begin(
                 begin,
                 key -> store.stat(key, pending)
-                        .filter(RoundTransfer::isReplicated)
-                        .filter(target::canStore)
-                        .isPresent());
-        // During a full copy, the former base and lease say nothing about this target.
+                                .filter(KeyTransfer::isReplicated)
+                                .isPresent()
+                        || keptNames.contains(key));
+        // During a full copy, the former base, lease and comparisons say nothing about this target.
         ReplicationState sending = session.getIncoming().getBaseId() == 0 && own.hasBase()
-                ? replication.set(own.toBuilder().clearBase().clearLease().build())
+                ? replication.set(noteKind(
+                        own.toBuilder().clearBase().clearLease().clearBucket().build(), target))
                 : own;
         if (session.getRole() == SiteRole.SITE_ROLE_RESYNCING) {
             return SendResult.TARGET_RESYNCING;
         }
-        Optional<SiteCheckpoint> atTarget = new RoundTransfer(store, sending, target, session).run(changes, isResumed);
-        if (atTarget.isEmpty()) {
+        RoundTransfer transfer = new RoundTransfer(store, sending, target, session, renamed);
+        if (!transfer.sendChanges(changes, isResumed)) {
             return SendResult.MORE;
         }
-        ReplicationState next = committed(sending, atTarget.get());
+        retryUnsent(transfer);
+        Optional<BucketComparison.Findings> findings = comparison.findings();
+        ReplicationState.Builder mended = sending.toBuilder();
+        if (findings.isPresent() && target instanceof BucketMirror mirror) {
+            mended.setBucket(findings.get().mend(sending.getBucket(), transfer, mirror));
+        }
+        ReplicationState next = committed(mended.build(), transfer.commit());
         // A resumed checkpoint may have been pinned while clients could still write.
-        boolean isLast = !isResumed && own.getRole() == SiteRole.SITE_ROLE_DEMOTING;
+        boolean isLast =
+                !isResumed && own.getRole() == SiteRole.SITE_ROLE_DEMOTING && UnsentKeys.count(next.getBase()) == 0;
         // The compare-and-set fails if the role has changed since the checkpoint was pinned.
         replication.set(
                 isLast && session.getCopyId() != 0 ? RoleChanges.completeDemotion(next, session.getCopyId()) : next);
+        findings.ifPresent(comparison::forget);
         return SendResult.DONE;
     }
 
-    private static ReplicationState withoutFence(ReplicationState state) {
-        return state.toBuilder().clearFence().build();
+    private void retryUnsent(RoundTransfer transfer) throws IOException, InterruptedException {
+        long start = System.nanoTime();
+        if (start - nextRetryNanos >= 0) {
+            transfer.retryListed();
+            long end = System.nanoTime();
+            nextRetryNanos = end + Math.max(MIN_RETRY_PAUSE.toNanos(), (end - start) * RETRY_PAUSE_FACTOR);
+        }
+        transfer.retryUnlisted();
     }
 }

@@ -8,10 +8,6 @@ import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
 import java.io.IOException;
-import java.util.Collections;
-import java.util.List;
-import java.util.Optional;
-import java.util.SortedMap;
 import java.util.function.Predicate;
 
 /** The copy of a volume at the other site. {@link #put} and {@link #delete} are called by several threads. */
@@ -21,14 +17,13 @@ public interface ReplicationTarget extends AutoCloseable {
         static final SharedPrefix NONE = new SharedPrefix("", 0);
     }
 
-    /**
-     * What the target has refused, although {@link #canStore} allows it.
-     *
-     * @param keys those that are missing or outdated, with the target's reasons
-     * @param tags the reason why some objects lack their tags
-     */
-    record Shortfall(SortedMap<String, String> keys, Optional<String> tags) {
-        public static final Shortfall NONE = new Shortfall(Collections.emptySortedMap(), Optional.empty());
+    /** The target will not store or delete this one key, and may take the others. */
+    final class KeyRefusedException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        public KeyRefusedException(String message) {
+            super(message);
+        }
     }
 
     /** Tells the target the sender's state, and returns the target's. Its copy id is 0 if it cannot be promoted. */
@@ -60,14 +55,14 @@ public interface ReplicationTarget extends AutoCloseable {
         advance(session, round);
     }
 
-    /** Returns refused keys that the round shall put or delete again before it commits. */
-    default List<String> keysToRepeat() {
-        return List.of();
+    /** Whether the target may commit a checkpoint with unsent keys. Valid after {@link #greet}. */
+    default boolean knowsUnsent() {
+        return true;
     }
 
-    /** Valid after {@link #greet}. */
-    default Shortfall shortfall() {
-        return Shortfall.NONE;
+    /** Returns why some objects lack their tags; "" if none does. Valid after {@link #greet}. */
+    default String tagsRefusal() {
+        return "";
     }
 
     /** Records that the target equals the round's checkpoint. */

@@ -1,23 +1,31 @@
 package io.moorage.backup.replication;
 
+import com.google.common.collect.Iterables;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.moorage.backup.replication.ChangedKeys.ChangedKey;
-import io.moorage.backup.replication.ReplicationTarget.SharedPrefix;
-import io.moorage.client.EntryReader;
+import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeStore;
+import io.moorage.client.replication.UnsentKeys;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.SiteCheckpoint;
+import io.moorage.protocol.v1.UnsentKey;
+import io.moorage.protocol.v1.UnsentList;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -27,6 +35,9 @@ import java.util.concurrent.Future;
 final class RoundTransfer {
     /** After this time, the next batch waits until other volumes have had their turn. */
     private static final Duration TIME_SLICE = Duration.ofMinutes(1);
+
+    /** After this time, a round tries no more unsent keys. */
+    private static final Duration RETRY_SLICE = Duration.ofSeconds(5);
 
     private static final int BATCH_KEYS = 1000;
     private static final long BATCH_BYTES = 32 << 20;
@@ -44,8 +55,17 @@ final class RoundTransfer {
     private final ReplicationTarget target;
     private final ReplicationState session;
     private final ReplicationRound.Builder round;
+    private final KeyTransfer transfer;
+    private final long completeUntilMs;
 
-    RoundTransfer(VolumeStore store, ReplicationState sender, ReplicationTarget target, ReplicationState session) {
+    RoundTransfer(
+            VolumeStore store,
+            ReplicationState sender,
+            ReplicationTarget target,
+            ReplicationState session,
+            Set<String> renamed) {
+        this.transfer = new KeyTransfer(store, sender, target, session, renamed);
+        this.completeUntilMs = (sender.hasBase() ? sender.getBase() : sender.getPending()).getTimeMs();
         this.store = store;
         this.baseVersion = sender.getBase().getVersion();
         this.version = sender.getPending().getVersion();
@@ -54,57 +74,110 @@ final class RoundTransfer {
         this.round = session.getIncoming().toBuilder();
     }
 
-    /** Leaves out directories without a marker, and keys with a lease: leases are not replicated, so these keys would never expire. */
-    static boolean isReplicated(Entry entry) {
-        return entry.getVersion() != 0 && entry.getLeaseId() == 0;
-    }
-
     /**
-     * Returns the checkpoint that the target has committed; empty if the time slice ended first.
+     * Sends the changed keys. Returns false if the time slice ended first.
      *
      * @param isResumed sends the first key alone. If it fails again and again, no other key fills the target with versions
      */
-    Optional<SiteCheckpoint> run(ChangedKeys changes, boolean isResumed) throws IOException, InterruptedException {
+    boolean sendChanges(ChangedKeys changes, boolean isResumed) throws IOException, InterruptedException {
         Iterator<ChangedKey> keys = baseVersion == 0
                 ? changes.all(version, round.getLastKey())
                 : changes.between(baseVersion, version, round.getLastKey());
         long start = System.nanoTime();
         for (int limit = isResumed ? 1 : BATCH_KEYS; keys.hasNext(); limit = BATCH_KEYS) {
-            sendBatch(keys, limit);
+            sendBatch(keys, limit, true);
             if (keys.hasNext()) {
                 if (System.nanoTime() - start > TIME_SLICE.toNanos()) {
                     target.advance(session, round.build());
-                    return Optional.empty();
+                    return false;
                 }
                 target.passBatch(session, round.build());
             }
         }
-        for (String key : target.keysToRepeat()) {
-            repeat(key);
+        return true;
+    }
+
+    /** Tries the keys again that earlier rounds have listed, those with the oldest attempts first. */
+    void retryListed() throws IOException {
+        long start = System.nanoTime();
+        List<UnsentKey> earlier =
+                session.getIncoming().getCheckpoint().getUnsent().getKeysList();
+        for (UnsentKey listed : transfer.unsent.toProto().getKeysList()) {
+            if (UnsentKeys.isRetried(listed)
+                    && earlier.contains(listed)
+                    && System.nanoTime() - start < RETRY_SLICE.toNanos()) {
+                try {
+                    transfer.retry(listed);
+                } catch (IOException e) {
+                    throw failure(listed.getKey(), e);
+                }
+            }
         }
+    }
+
+    /** Sends the next files of the range of damaged files that the list had no room for. */
+    void retryUnlisted() throws IOException, InterruptedException {
+        CallOptions checkpoint = ChangedKeys.READ.withAsOfVersion(version);
+        for (long start = System.nanoTime();
+                transfer.unsent.canNarrowRange() && System.nanoTime() - start < RETRY_SLICE.toNanos(); ) {
+            UnsentList range = transfer.unsent.toProto();
+            ListResponse page = store.list("", "", range.getUnlistedFirst(), BATCH_KEYS, checkpoint);
+            String next = page.getTruncated() ? page.getNextStartAfter() : "";
+            List<ChangedKey> batch = new ArrayList<>();
+            long bytes = 0;
+            for (Entry entry : Iterables.concat(
+                    transfer.find(range.getUnlistedFirst()).stream().toList(), page.getEntriesList())) {
+                if (bytes >= BATCH_BYTES
+                        || entry.getKey().equals(next)
+                        || StoreLimits.KEY_ORDER.compare(entry.getKey(), range.getUnlistedLast()) > 0) {
+                    next = entry.getKey();
+                    break;
+                }
+                if (KeyTransfer.changedAt(entry) >= range.getUnlistedSince()) {
+                    batch.add(ChangedKey.of(entry));
+                    bytes += entry.getSize();
+                }
+            }
+            transfer.unsent.narrowRange(next);
+            resend(batch);
+        }
+    }
+
+    /** Sends keys although they have not changed. */
+    void resend(List<ChangedKey> keys) throws IOException, InterruptedException {
+        for (Iterator<ChangedKey> rest = keys.iterator(); rest.hasNext(); ) {
+            sendBatch(rest, BATCH_KEYS, false);
+        }
+    }
+
+    /** Whether the target has a reason to have an object of this key. */
+    boolean accountsFor(String key) {
+        return transfer.unsent.isListed(key) || transfer.find(key).isPresent();
+    }
+
+    /** Returns the checkpoint that the target has committed. */
+    SiteCheckpoint commit() throws IOException {
+        noteUnsent();
         Optional<PosixFields> root = store.mounts().root(ChangedKeys.READ.withAsOfVersion(version));
         if (root.isPresent()) {
             target.putRoot(session, root.get());
         }
         target.commit(session, round.build());
-        return Optional.of(round.getCheckpoint());
+        return round.getCheckpoint();
     }
 
-    private void repeat(String key) throws IOException {
-        try (EntryReader reader = open(key, version)) {
-            if (replicated(reader).filter(target::canStore).isPresent()) {
-                target.put(session, reader, SharedPrefix.NONE);
-            } else {
-                target.delete(session, key);
-            }
-        } catch (IOException e) {
-            // Otherwise each further attempt would send the last batch again.
-            target.advance(session, round.build());
-            throw new IOException("cannot send '" + key + "': " + e.getMessage(), e);
+    private void noteUnsent() {
+        SiteCheckpoint.Builder checkpoint = round.getCheckpointBuilder().setUnsent(transfer.unsent.toProto());
+        if (UnsentKeys.count(checkpoint.build()) == 0) {
+            checkpoint.clearUnsent();
+        } else if (checkpoint.getUnsent().getSinceMs() == 0) {
+            checkpoint.getUnsentBuilder().setSinceMs(completeUntilMs);
         }
     }
 
-    private void sendBatch(Iterator<ChangedKey> keys, int limit) throws IOException, InterruptedException {
+    /** Changed keys move the position of the round. If one fails, the next attempt begins with it. */
+    private void sendBatch(Iterator<ChangedKey> keys, int limit, boolean areChanged)
+            throws IOException, InterruptedException {
         ExecutorService shortFiles =
                 Executors.newFixedThreadPool(SHORT_THREADS, DaemonThreads.named("replicate-short"));
         ExecutorService longFiles = Executors.newFixedThreadPool(LONG_THREADS, DaemonThreads.named("replicate-long"));
@@ -113,11 +186,19 @@ final class RoundTransfer {
             long bytes = 0;
             while (sent.size() < limit && bytes < BATCH_BYTES && keys.hasNext()) {
                 ChangedKey key = keys.next();
-                bytes += key.size();
-                sent.put(key.key(), (key.size() < LONG_BYTES ? shortFiles : longFiles).submit(() -> send(key)));
+                // The deletion of a former name may have to send the file first.
+                long size = key.successor().isEmpty() || key.size() > 0
+                        ? key.size()
+                        : transfer.find(key.successor()).map(Entry::getSize).orElse(0L);
+                bytes += size;
+                sent.put(key.key(), (size < LONG_BYTES ? shortFiles : longFiles).submit(() -> send(key, areChanged)));
             }
             for (Map.Entry<String, Future<Integer>> each : sent.entrySet()) {
-                await(each.getKey(), each.getValue());
+                long skipped = round.getCheckpoint().getSkippedEntries() + await(each.getKey(), each.getValue());
+                if (areChanged) {
+                    round.setLastKey(each.getKey()).getCheckpointBuilder().setSkippedEntries(skipped);
+                    noteUnsent();
+                }
             }
         } finally {
             // A bucket has no fence, so no write of this batch may be left running when a later round begins.
@@ -128,63 +209,27 @@ final class RoundTransfer {
         }
     }
 
-    /** Moves the position past a key. If the key failed, records the position before it, so that the next attempt begins there. */
-    private void await(String key, Future<Integer> sent) throws IOException, InterruptedException {
+    private int send(ChangedKey key, boolean isChanged) throws IOException {
+        if (isChanged) {
+            return transfer.send(key);
+        }
+        transfer.resend(key.key());
+        return 0;
+    }
+
+    private int await(String key, Future<Integer> sent) throws IOException, InterruptedException {
         try {
-            long skipped = round.getCheckpoint().getSkippedEntries() + sent.get();
-            round.setLastKey(key).getCheckpointBuilder().setSkippedEntries(skipped);
+            return sent.get();
         } catch (ExecutionException e) {
-            if (!round.getLastKey().equals(session.getIncoming().getLastKey())) {
-                target.advance(session, round.build());
-            }
-            throw new IOException("cannot send '" + key + "': " + Reasons.of(e.getCause()), e.getCause());
+            throw failure(key, e.getCause());
         }
     }
 
-    /** Returns by how much the number of skipped entries changes. */
-    private int send(ChangedKey changed) throws IOException {
-        Optional<Entry> before = inBase(changed.key());
-        try (EntryReader reader = open(changed.key(), version)) {
-            Optional<Entry> now = replicated(reader);
-            if (now.filter(target::canStore).isPresent()) {
-                Optional<Entry> origin = changed.origin().equals(changed.key()) ? before : inBase(changed.origin());
-                target.put(
-                        session,
-                        reader,
-                        origin.map(entry -> sharedPrefix(entry, now.get())).orElse(SharedPrefix.NONE));
-            } else if (before.filter(target::canStore).isPresent()) {
-                target.delete(session, changed.key());
-            }
-            return countSkipped(now) - countSkipped(before);
+    /** Records the position, because each further attempt would otherwise send the last batch again. */
+    private IOException failure(String key, Throwable cause) throws IOException {
+        if (!round.getLastKey().equals(session.getIncoming().getLastKey())) {
+            target.advance(session, round.build());
         }
-    }
-
-    private int countSkipped(Optional<Entry> entry) {
-        return entry.isPresent() && !target.canStore(entry.get()) ? 1 : 0;
-    }
-
-    private Optional<Entry> inBase(String key) {
-        try (EntryReader reader = baseVersion == 0 ? null : open(key, baseVersion)) {
-            return replicated(reader);
-        }
-    }
-
-    /** Returns null if the state lacks the key. */
-    private EntryReader open(String key, long asOf) {
-        return store.open(key, ChangedKeys.READ.withAsOfVersion(asOf)).orElse(null);
-    }
-
-    private static Optional<Entry> replicated(EntryReader reader) {
-        return Optional.ofNullable(reader).map(EntryReader::entry).filter(RoundTransfer::isReplicated);
-    }
-
-    /** Extents never change, so equal ones prove equal bytes. Renames, copies, appends and changes of attributes keep them. */
-    private static SharedPrefix sharedPrefix(Entry origin, Entry entry) {
-        int extents = Math.min(origin.getExtentsCount(), entry.getExtentsCount());
-        long length = 0;
-        for (int i = 0; i < extents && origin.getExtents(i).equals(entry.getExtents(i)); i++) {
-            length += entry.getExtents(i).getLength();
-        }
-        return new SharedPrefix(origin.getKey(), length);
+        return new IOException("cannot send '" + key + "': " + Reasons.of(cause), cause);
     }
 }

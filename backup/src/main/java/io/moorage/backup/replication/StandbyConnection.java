@@ -25,6 +25,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Set;
 
 /** Sends requests to the REST API of another cluster. A link may be slow, so only the time without progress is limited. Thread-safe. */
 public final class StandbyConnection implements StandbyTarget.Transport {
@@ -33,6 +34,10 @@ public final class StandbyConnection implements StandbyTarget.Transport {
     private static final int MAX_RESPONSE_BYTES = 64 << 10;
     private static final String OTHER_SERVER =
             "check that the endpoint of the site is the REST API of a Moorage cluster";
+
+    /** Codes of errors that may be about one key. */
+    private static final Set<String> REFUSALS =
+            Set.of("conflict", "forbidden", "key-unavailable", "locked", "quota-exceeded", "too-large");
 
     /** The job repeats a round that has failed. */
     private static final ClientSettings SETTINGS = new ClientSettings(
@@ -89,11 +94,13 @@ public final class StandbyConnection implements StandbyTarget.Transport {
             if (Thread.currentThread().isInterrupted()) {
                 throw new InterruptedIOException("the request to " + authority + " was interrupted");
             }
-            throw new IOException(
-                    e.status() == 0
-                            ? "the request to " + authority + " failed: " + Reasons.foreign(e.getMessage())
-                            : authority + " answers " + e.status() + ": "
-                                    + (e.code().startsWith("http-") ? OTHER_SERVER : Reasons.foreign(e.getMessage())));
+            String message = e.status() == 0
+                    ? "the request to " + authority + " failed: " + Reasons.foreign(e.getMessage())
+                    : authority + " answers " + e.status() + ": "
+                            + (e.code().startsWith("http-") ? OTHER_SERVER : Reasons.foreign(e.getMessage()));
+            throw REFUSALS.contains(e.code())
+                    ? new ReplicationTarget.KeyRefusedException(message)
+                    : new IOException(message);
         }
         return StandbyResponse.parseFrom(answer);
     }

@@ -41,6 +41,7 @@ public final class StandbyTarget implements ReplicationTarget {
 
     private volatile boolean knowsPosixFields;
     private volatile boolean knowsHardLinks;
+    private volatile boolean knowsUnsent;
     private boolean refusesBase;
 
     public StandbyTarget(Transport transport) {
@@ -58,6 +59,7 @@ public final class StandbyTarget implements ReplicationTarget {
         knowsKeyNames = response.getKnowsKeyNames();
         knowsPosixFields = response.getKnowsPosixFields();
         knowsHardLinks = response.getKnowsHardLinks();
+        knowsUnsent = response.getKnowsUnsent();
         refusesBase = response.getRefusesBase();
         return response.getState();
     }
@@ -65,6 +67,11 @@ public final class StandbyTarget implements ReplicationTarget {
     @Override
     public ReplicationState begin(BeginRound begin, Predicate<String> isWanted) throws IOException {
         return call(StandbyRequest.newBuilder().setBegin(begin)).getState();
+    }
+
+    @Override
+    public boolean knowsUnsent() {
+        return knowsUnsent;
     }
 
     @Override

@@ -3,22 +3,26 @@ package io.moorage.backup.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import io.moorage.backup.replication.ReplicationSender.SendPolicy;
 import io.moorage.backup.replication.ReplicationSender.SendResult;
-import io.moorage.backup.replication.ReplicationTarget.Shortfall;
 import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.replication.RoleChanges;
+import io.moorage.client.replication.UnsentKeys;
 import io.moorage.objectstore.TargetLocation;
 import io.moorage.objectstore.TargetLocation.Credential;
+import io.moorage.protocol.Pace;
 import io.moorage.protocol.v1.BeginRound;
+import io.moorage.protocol.v1.BucketScan;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
+import io.moorage.protocol.v1.UnsentKey;
 import io.moorage.testkit.OneNodeCluster;
 import io.moorage.testkit.ScriptedServer.Response;
 import io.moorage.testkit.SparseBucket;
@@ -26,16 +30,19 @@ import io.moorage.testkit.SparseBucket.Stored;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import software.amazon.awssdk.services.s3.S3Client;
 
 /** Replicates to buckets that behave like those of Amazon, R2, B2 and MinIO. */
 class BucketMirrorTest {
@@ -79,12 +86,21 @@ class BucketMirrorTest {
     }
 
     private BucketMirror mirror() throws IOException {
+        return new BucketMirror(connect(), "bucket");
+    }
+
+    private S3Client connect() throws IOException {
         TargetLocation location = new TargetLocation(
                 "s3://bucket",
                 Optional.of(bucket.endpoint()),
                 Optional.empty(),
                 Map.of(Credential.ACCESS_KEY_ID, "id", Credential.SECRET_ACCESS_KEY, "secret"));
-        return new BucketMirror(location.openS3(), "bucket");
+        return location.openS3();
+    }
+
+    /** The details of the unsent keys, and why objects lack their tags. */
+    private record Shortfall(Map<String, String> keys, Optional<String> tags) {
+        static final Shortfall NONE = new Shortfall(Map.of(), Optional.empty());
     }
 
     /** Runs a round as a restarted operator would. */
@@ -92,7 +108,10 @@ class BucketMirrorTest {
         try (BucketMirror mirror = mirror()) {
             assertThat(new ReplicationSender(CLUSTER.client(), volume.volume()).send(mirror, new SendPolicy(true, 0)))
                     .isEqualTo(SendResult.DONE);
-            return mirror.shortfall();
+            return new Shortfall(
+                    volume.replication().read().getReplication().getBase().getUnsent().getKeysList().stream()
+                            .collect(Collectors.toMap(UnsentKey::getKey, UnsentKey::getDetail)),
+                    Optional.of(mirror.tagsRefusal()).filter(reason -> !reason.isEmpty()));
         }
     }
 
@@ -177,16 +196,66 @@ class BucketMirrorTest {
     }
 
     @Test
+    void refusalsInTheMarkerOfAnEarlierReleaseAreTriedAgain() throws Exception {
+        send();
+        bucket.objects.remove("z");
+        bucket.objects
+                .get(BucketMirror.MARKER)
+                .parts()
+                .put(2, ByteString.copyFromUtf8("# refused: {\"tags\":\"\",\"keys\":{\"z\":\"AccessDenied\"}}\n"));
+        assertThat(send()).isEqualTo(Shortfall.NONE);
+        assertThat(bucket.objects).containsKey("z");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"bad", "zz bad"})
+    void formerNameStaysWhileTheNewOneIsRefused(String name) throws Exception {
+        send();
+        bucket.refusals = request -> Optional.of(Response.error(403, "AccessDenied", "no"))
+                .filter(refusal -> request.path().endsWith("bad"));
+        volume.rename(
+                "z", name, Precondition.getDefaultInstance(), Precondition.getDefaultInstance(), CallOptions.DEFAULT);
+        assertThat(send().keys()).containsOnlyKeys("z", name);
+        assertThat(bucket.objects).containsKey("z");
+
+        bucket.refusals = request -> Optional.empty();
+        send();
+        assertThat(send()).isEqualTo(Shortfall.NONE);
+        assertThat(bucket.objects).containsOnlyKeys(BucketMirror.MARKER, name);
+    }
+
+    @Test
+    void comparisonMendsLostObjectsAndKeepsForeignOnes() throws Exception {
+        send();
+        bucket.objects.remove("z");
+        bucket.add("foreign");
+        Instant now = Instant.now();
+        ReplicationSender sender = new ReplicationSender(CLUSTER.client(), volume.volume());
+        try (BucketMirror mirror = mirror();
+                BucketReader reader = new BucketReader(connect(), "bucket", Pace.UNLIMITED)) {
+            sender.comparison().step(reader, () -> now);
+            sender.send(mirror, new SendPolicy(true, 0));
+        }
+        assertThat(bucket.objects).containsKeys("z", "foreign");
+        BucketScan scan =
+                volume.replication().read().getReplication().getBucket().getLast();
+        assertThat(scan.getDiffering()).isEqualTo(1);
+        assertThat(scan.getFirstForeign()).isEqualTo("foreign");
+        assertThat(sender.comparison().isDue(now.plus(Duration.ofHours(23)))).isFalse();
+        assertThat(sender.comparison().isDue(now.plus(Duration.ofDays(1)))).isTrue();
+    }
+
+    @Test
     void tooManyRefusalsStopTheRoundAndNoneIsForgotten() throws Exception {
         bucket.refusals = request -> Optional.of(Response.error(403, "AccessDenied", "no"))
                 .filter(refusal -> request.path().contains("bad"));
-        for (int i = 0; i <= BucketRefusals.MAX_KEYS; i++) {
+        for (int i = 0; i <= UnsentKeys.MAX_KEYS; i++) {
             put("bad" + i, 1, "");
         }
         assertThatThrownBy(this::send).hasMessageContainingAll("cannot send 'bad", "AccessDenied", "100 other keys");
         bucket.refusals = request -> Optional.empty();
         assertThat(send()).isEqualTo(Shortfall.NONE);
-        assertThat(bucket.objects).hasSize(BucketRefusals.MAX_KEYS + 3);
+        assertThat(bucket.objects).hasSize(UnsentKeys.MAX_KEYS + 3);
     }
 
     @Test

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
             "First the storage nodes read all copies and shards of its contents, as fast as one disk allows, and the API"
                     + " server downloads what is in cold stores. It then names the first"
                     + " 100 files that cannot be read, also in snapshots, history, noncurrent versions and uploads;"
-                    + " `moorage volume unreadable` lists all. Ends with status 4 if something is wrong, or could not be checked.",
+                    + " `moorage volume unreadable` lists all. At last the mover compares a replica bucket, and mends it. Ends with status 4 if something is wrong, or could not be checked.",
             "",
             "It has no deadline, shows the progress and the expected end of each stage, and continues after a broken connection"
                     + " or a restart of a server. After Ctrl-C it begins again."

@@ -104,6 +104,10 @@ public final class RoleChanges {
         ReplicationState.Builder next = own.hasIncoming() && own.hasBase()
                 ? withRole(own, SITE_ROLE_PROMOTING)
                 : withRole(own, SITE_ROLE_PRIMARY);
+        // A former primary has the files that it could not send.
+        if (!own.getHasOwnWrites() && UnsentKeys.count(own.getBase()) > 0) {
+            next.setIncompleteStart(own.getBase());
+        }
         return WriteLeases.clear(next)
                 .setEpoch(own.getEpoch() + 1)
                 .clearIncoming()
@@ -183,6 +187,8 @@ public final class RoleChanges {
         return next.setLineage(begin.getSender().getLineage())
                 .setEpoch(begin.getSender().getEpoch())
                 .clearPending()
+                .clearIncompleteStart()
+                .clearBucket()
                 .clearDemotionToken()
                 .build();
     }
@@ -210,6 +216,11 @@ public final class RoleChanges {
         if (begin.getExpectedRevision() != own.getRevision()) {
             throw conflict("has changed its state meanwhile");
         }
+    }
+
+    /** Returns a state without the fields that the other site must not or need not know. */
+    public static ReplicationState forPeer(ReplicationState own) {
+        return own.toBuilder().clearFence().clearIncompleteStart().clearBucket().build();
     }
 
     /** Whether two rounds lead from the same state to the same checkpoint. */

@@ -39,6 +39,7 @@ public enum JobKind {
     /** Extends object locks in a repository, verifies it, and prunes it. Backups and restores wait for its lock. */
     MAINTENANCE( "maintenance", 2,  4, Turn.WHOLE_ATTEMPT),
     LIFECYCLE(   "lifecycle",   2,  1, Turn.ONE_STEP),
+    BUCKET_AUDIT("bucket-audit", 2, 1, Turn.ONE_STEP),
     AUDIT(       "audit",       1,  1, Turn.WHOLE_ATTEMPT),
     /** Looks for work, and starts the other jobs. */
     SURVEY(      "survey",      2,  1, Turn.ONE_STEP);

@@ -1,6 +1,5 @@
 package io.moorage.mover.lifecycle;
 
-import io.moorage.protocol.v1.SiteRole;
 import io.micrometer.core.instrument.Counter;
 import io.moorage.admin.lifecycle.LifecycleEvaluation;
 import io.moorage.admin.lifecycle.LifecycleEvaluation.Version;
@@ -21,6 +20,7 @@ import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.ListVersionsResponse;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.v1.SiteRole;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;

@@ -5,7 +5,6 @@ import io.moorage.backup.replication.ReplicationSender;
 import io.moorage.backup.replication.ReplicationSender.SendPolicy;
 import io.moorage.backup.replication.ReplicationSender.SendResult;
 import io.moorage.backup.replication.ReplicationTarget;
-import io.moorage.backup.replication.ReplicationTarget.Shortfall;
 import io.moorage.backup.replication.StandbyConnection;
 import io.moorage.backup.replication.StandbyTarget;
 import io.moorage.client.VolumeRef;
@@ -27,6 +26,7 @@ import io.moorage.protocol.v1.SiteTarget;
 import io.moorage.protocol.v1.StandbyResponse;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
@@ -57,7 +57,7 @@ public final class ReplicationJob implements Job {
     /** Null until it is needed, and after a failure. */
     private @Nullable ReplicationTarget target;
 
-    private volatile Shortfall shortfall = Shortfall.NONE;
+    private volatile String tagsRefusal = "";
     private volatile @Nullable ReplicationProblem problem;
 
     public ReplicationJob(AssignedCluster cluster, JobSpec spec) {
@@ -73,9 +73,11 @@ public final class ReplicationJob implements Job {
                 : null;
     }
 
-    /** Returns the job that has to run beside this one. */
-    public Job companion() {
-        return role;
+    /** Returns this job, followed by those that have to run beside it. */
+    public List<Job> withCompanions() {
+        return site.getBucket()
+                ? List.of(this, role, new BucketAuditJob(cluster, spec, sender.comparison()))
+                : List.of(this, role);
     }
 
     @Override
@@ -98,6 +100,13 @@ public final class ReplicationJob implements Job {
         if (!spec.getReplication().hasTarget()) {
             return Next.idle(Duration.ofHours(1));
         }
+        // Even a greeting could fence the original, and a checkpoint would make it outdated.
+        Optional<String> doubt = cluster.ownership().doubt();
+        if (doubt.isPresent()) {
+            problem = problem("MayBeCopy", "nothing is sent: " + doubt.get());
+            return Next.waiting(doubt.get(), BUCKET_INTERVAL);
+        }
+        boolean isMending = sender.comparison().awaitsRound();
         SendResult result;
         try {
             result = send(pace);
@@ -110,14 +119,14 @@ public final class ReplicationJob implements Job {
             problem = problem("SendFailed", reason);
             throw new IOException(reason);
         }
-        shortfall = target == null ? Shortfall.NONE : target.shortfall();
+        tagsRefusal = target == null ? "" : target.tagsRefusal();
         ReplicationProblem obstacle = explain(result);
         problem = obstacle;
         if (result == SendResult.MORE) {
             return Next.MORE;
         }
         roundBytes.set(0);
-        Duration pause = site.getBucket() ? BUCKET_INTERVAL : INTERVAL;
+        Duration pause = site.getBucket() ? BUCKET_INTERVAL.dividedBy(isMending ? 3 : 1) : INTERVAL;
         return obstacle == null ? Next.idle(pause) : Next.waiting(obstacle.getMessage(), pause);
     }
 
@@ -150,13 +159,7 @@ public final class ReplicationJob implements Job {
     public void describe(JobStatus.Builder status) {
         ReplicationResult.Builder result = role.result().toBuilder();
         Optional.ofNullable(problem).ifPresent(result::setSendProblem);
-        Shortfall refused = shortfall;
-        refused.tags().ifPresent(result::setTagsRefusal);
-        refused.keys().entrySet().stream()
-                .findFirst()
-                .ifPresent(first -> result.setRefusedKeys(refused.keys().size())
-                        .setFirstRefusedKey(first.getKey())
-                        .setFirstRefusal(first.getValue()));
+        result.setTagsRefusal(tagsRefusal);
         long done = roundBytes.get();
         status.setOwner(spec.getOwner())
                 .setVolume(spec.getReplication().getVolume().getName())
@@ -211,7 +214,7 @@ public final class ReplicationJob implements Job {
             case SOURCE_OUTDATED ->
                 problem(
                         "SourceOutdated",
-                        "the target has a later state than this volume, so nothing is sent. Promote the target; or, to overwrite it, remove spec.replicateTo and add it again");
+                        "the target has a later state than this volume, so nothing is sent. Promote the standby, or copy the files from the bucket; or, to overwrite the target, remove spec.replicateTo and add it again");
             case TWO_PRIMARIES ->
                 problem(
                         "TwoPrimaries",
@@ -219,7 +222,7 @@ public final class ReplicationJob implements Job {
             case SOURCE_EMPTIED ->
                 problem(
                         "SourceEmptied",
-                        "the volume has less than a tenth of the target's entries, so nothing is sent. Restore it, promote the target, or set spec.replicateTo.allowMassDeletion");
+                        "the volume has less than a tenth of the target's entries, so nothing is sent. If the deletion was intended, set spec.replicateTo.allowMassDeletion. Otherwise restore the files, which may need spec.replicateTo.maxLag removed; the target still has them");
         };
     }
 }

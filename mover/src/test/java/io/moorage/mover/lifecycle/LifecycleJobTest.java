@@ -1,6 +1,7 @@
 package io.moorage.mover.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.UnknownFieldSet;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -356,6 +357,28 @@ class LifecycleJobTest {
 
         assertThat(finishScan().state()).isEqualTo(JobState.JOB_STATE_IDLE);
         assertThat(keys()).containsExactly("a");
+    }
+
+    @Test
+    void aStandbyExpiresOnlyNoncurrentVersions() throws IOException {
+        enableVersioning();
+        putAll("a", "b");
+        long current = put("a");
+        long marker = store.delete("b", Precondition.getDefaultInstance(), CallOptions.DEFAULT)
+                .getDeleteMarker()
+                .getVersion();
+        store.replication().update(RoleChanges::declareStandby);
+        Map.of("a", current, "b", marker)
+                .forEach((key, newest) -> assertThatThrownBy(() -> store.versions()
+                                .deleteVersion(key, VersionedStore.version(newest), false, CallOptions.DEFAULT))
+                        .hasMessageContaining("read-only"));
+
+        assignAfter(Duration.ofDays(3), EXPIRE.toBuilder().setNoncurrentDays(1).build());
+        finishScan();
+
+        assertThat(store.stat("a", CallOptions.DEFAULT).orElseThrow().getVersion())
+                .isEqualTo(current);
+        assertThat(store.replication().read().getUsage().getKeptVersions()).isZero();
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.moorage.operator.replication;
 import com.google.common.base.Strings;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.moorage.client.replication.RoleChanges;
+import io.moorage.client.replication.UnsentKeys;
 import io.moorage.client.replication.WriteLeases;
 import io.moorage.crds.ReplicationStatusBuilder;
 import io.moorage.crds.SiteTypes.ReplicateTo;
@@ -16,9 +17,12 @@ import io.moorage.crds.VolumeStatusBuilder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.mover.Movers;
+import io.moorage.protocol.v1.BucketScan;
+import io.moorage.protocol.v1.ReplicationLag;
 import io.moorage.protocol.v1.ReplicationProblem;
 import io.moorage.protocol.v1.ReplicationResult;
 import io.moorage.protocol.v1.ReplicationState;
+import io.moorage.protocol.v1.SiteCheckpoint;
 import io.moorage.protocol.v1.SiteRole;
 import java.time.Instant;
 import java.util.Optional;
@@ -52,17 +56,38 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
                     Instant.ofEpochMilli(state.getBase().getTimeMs()).toString());
         }
         WriteLeases.end(state).ifPresent(end -> replication.writableUntil(end.toString()));
-        Optional.of(job.getLag())
-                .filter(lag -> job.hasLag() && state.getHasOwnWrites())
-                .ifPresent(lag -> replication
-                        .lagEntries(lag.getEntries())
-                        .lagBytes(lag.getLogicalBytes())
-                        .lagSeconds(
-                                lag.getEntries() == 0
-                                        ? 0
-                                        : Math.max(0, System.currentTimeMillis() - lag.getSinceMs()) / 1000 + 1));
+        addGaps(state, replication);
+        if (job.hasLag() && state.getHasOwnWrites()) {
+            addLag(job.getLag(), state.getBase(), replication);
+        }
         return with(
                 replication.build(), problem(job.getLocalProblem()).orElseGet(() -> explain(state, site, job, guard)));
+    }
+
+    /** Leaves empty lists null, as they are in a status that was read. */
+    private static void addGaps(ReplicationState state, ReplicationStatusBuilder replication) {
+        Optional.of(UnsentKeys.describe(state.getBase().getUnsent()))
+                .filter(keys -> !keys.isEmpty())
+                .ifPresent(replication::unsentKeys);
+        if (state.hasIncompleteStart()) {
+            replication.lackedAtPromotion(
+                    UnsentKeys.describe(state.getIncompleteStart().getUnsent()));
+        }
+        if (state.getBucket().hasLast()) {
+            BucketScan last = state.getBucket().getLast();
+            replication
+                    .comparisonTime(Instant.ofEpochMilli(last.getStartedMs()).toString())
+                    .differingObjects(last.getDiffering());
+        }
+    }
+
+    private static void addLag(ReplicationLag lag, SiteCheckpoint base, ReplicationStatusBuilder replication) {
+        long entries = lag.getEntries() + UnsentKeys.count(base);
+        long sinceMs = base.hasUnsent() ? base.getUnsent().getSinceMs() : lag.getSinceMs();
+        replication
+                .lagEntries(entries)
+                .lagBytes(lag.getLogicalBytes())
+                .lagSeconds(entries == 0 ? 0 : Math.max(0, System.currentTimeMillis() - sinceMs) / 1000 + 1);
     }
 
     private static Optional<Explanation> problem(ReplicationProblem problem) {
@@ -121,6 +146,17 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
         if (objection.isPresent() && resource.getSpec().role() != VolumeRole.STANDBY) {
             return objection.get();
         }
+        if (state.getRole() == SiteRole.SITE_ROLE_PRIMARY
+                && state.hasIncompleteStart()
+                && state.getIncompleteStart().getId() == state.getBase().getId()) {
+            Explanation lack = CopyGaps.atPromotion(state.getIncompleteStart());
+            return new Explanation(
+                    lack.reason(),
+                    lack.message()
+                            + problem(job.getSendProblem())
+                                    .map(problem -> ". Nothing is sent yet: " + problem.message())
+                                    .orElse(""));
+        }
         return switch (state.getRole()) {
             case SITE_ROLE_PRIMARY, SITE_ROLE_DEMOTING ->
                 problem(job.getSendProblem())
@@ -154,7 +190,9 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
                     ? new Explanation(
                             "DemotionRefused",
                             "the volume is read-only, but a bucket cannot take over; set spec.role: Primary")
-                    : new Explanation("Demoting", "the volume is read-only and sends its last writes");
+                    : UnsentKeys.count(state.getBase()) > 0
+                            ? CopyGaps.atDemotion(state.getBase())
+                            : new Explanation("Demoting", "the volume is read-only and sends its last writes");
         }
         if (job.getRefusedKeys() > 0) {
             return new Explanation(
@@ -164,11 +202,9 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
                             + ": " + job.getFirstRefusal()
                             + ". Other entries are sent. Correct the bucket's permissions, or the name or metadata of the entry; it is tried again every 5 minutes");
         }
-        if (state.getBase().getSkippedEntries() > 0) {
-            return new Explanation(
-                    "EntriesSkipped",
-                    "the bucket lacks " + state.getBase().getSkippedEntries()
-                            + " entries that are encrypted (SSE), or whose key or metadata S3 cannot store; all others are sent. Protect them by a backup or a site of type Moorage");
+        Optional<Explanation> gap = CopyGaps.unsent(state.getBase()).or(() -> CopyGaps.compared(state.getBucket()));
+        if (gap.isPresent()) {
+            return gap.get();
         }
         if (state.hasBase() && !state.hasLease() && target.maxLag() != null) {
             return new Explanation(
@@ -206,6 +242,6 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
                 !state.hasBase() || state.hasIncoming() && state.getIncoming().getBaseId() == 0;
         return isFullCopy
                 ? new Explanation("FirstCopy", "the copy is not complete; the status of the primary reports problems")
-                : FOLLOWING;
+                : UnsentKeys.count(state.getBase()) > 0 ? CopyGaps.atStandby(state.getBase()) : FOLLOWING;
     }
 }

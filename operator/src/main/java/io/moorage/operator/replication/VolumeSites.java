@@ -112,6 +112,10 @@ public final class VolumeSites {
         try {
             ReplicationState state = client.store(volume).replication().update(own -> declare(own, spec, guard));
             guard.observe(state);
+            if (state.hasIncompleteStart() && !stored.getReplication().hasIncompleteStart()) {
+                Explanation lack = CopyGaps.atPromotion(state.getIncompleteStart());
+                events.warning(resource, lack.reason(), lack.message());
+            }
             if (spec.replicateTo() == null && isPlain(state)) {
                 forget(resource);
                 return report.withoutReplication();
@@ -188,7 +192,11 @@ public final class VolumeSites {
 
     /** Whether a volume is writable and pins no checkpoint. */
     private static boolean isPlain(ReplicationState state) {
-        return state.getFence() == 0 && !state.hasLease() && !state.hasBase() && !state.hasPending();
+        return state.getFence() == 0
+                && !state.hasLease()
+                && !state.hasBase()
+                && !state.hasPending()
+                && !state.hasBucket();
     }
 
     private static ReplicationState declare(ReplicationState own, VolumeSpec spec, PromotionGuard guard) {
@@ -196,7 +204,12 @@ public final class VolumeSites {
             return RoleChanges.declareStandby(own);
         }
         if (spec.replicateTo() == null && own.getFence() == 0) {
-            return own.toBuilder().clearBase().clearPending().clearLease().build();
+            return own.toBuilder()
+                    .clearBase()
+                    .clearPending()
+                    .clearLease()
+                    .clearBucket()
+                    .build();
         }
         Optional<Promotion> promotion = Optional.ofNullable(spec.promotion());
         ReplicationState next = RoleChanges.declarePrimary(

@@ -176,7 +176,8 @@ final class CurrentEntries {
         if (now != null) {
             boolean unchanged =
                     now.getVersioned() == enabled && now.getCurrentSince() == 0 && now.getReplacedAtMs() == 0;
-            Entry folded = context.pages.fold(volume, enabled && !context.keepsOriginals ? withDefaultRetention(volume, now) : now);
+            Entry folded = context.pages.fold(
+                    volume, enabled && !context.keepsOriginals ? withDefaultRetention(volume, now) : now);
             Entry stored = unchanged
                     ? folded
                     : folded.toBuilder()

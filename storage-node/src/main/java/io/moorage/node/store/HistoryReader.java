@@ -65,7 +65,8 @@ public final class HistoryReader {
                 this::flat,
                 retained,
                 state(query.getFromVersion()),
-                state(query.getToVersion()), query.getExact());
+                state(query.getToVersion()),
+                query.getExact());
         StateComparison.Page page = cheaperPage(comparison, query);
         DifferencePage.Builder result = DifferencePage.newBuilder().setNextStartAfter(page.next());
         page.keys().forEach(each -> result.addDifferences(describe(each)));

@@ -1,11 +1,11 @@
 package io.moorage.node.store;
 
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Entry;
-import org.jspecify.annotations.NullMarked;
 import io.moorage.protocol.v1.Original;
 import io.moorage.protocol.v1.Precondition;
-import io.moorage.protocol.StoreFormat;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * A copy is no new write. An entry that arrives by replication, by the rollback of a site or from a backup keeps its times, from which
@@ -29,7 +29,8 @@ final class Originals {
         Original original = target.getOriginal();
         if (context.keepsOriginals && original.getModifiedAtMs() > 0) {
             entry.setModifiedAtMs(original.getModifiedAtMs())
-                    .setCreatedAtMs(original.getCreatedAtMs() > 0 ? original.getCreatedAtMs() : original.getModifiedAtMs());
+                    .setCreatedAtMs(
+                            original.getCreatedAtMs() > 0 ? original.getCreatedAtMs() : original.getModifiedAtMs());
         }
     }
 

@@ -1,19 +1,19 @@
 package io.moorage.node.store;
 
-import io.moorage.protocol.v1.Entry;
-import io.moorage.protocol.v1.VersionSelector;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreatePin;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReleasePin;
 import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.protocol.v1.SiteCheckpoint;
 import io.moorage.protocol.v1.SiteRole;
+import io.moorage.protocol.v1.VersionSelector;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.WriteLease;
 import java.util.List;
@@ -60,14 +60,30 @@ final class ReplicationOperations {
     /** Noncurrent versions are not replicated, so a standby manages its own. That must leave its current entries as they are. */
     private static boolean changesOnlyNoncurrent(ApplyContext context, VolumeState volume, Command command) {
         return switch (command.getOperationCase()) {
-            case DELETE_VERSION -> isNoncurrent(context, volume, command.getDeleteVersion().getKey(), command.getDeleteVersion().getVersion());
-            case SET_LOCK -> isNoncurrent(context, volume, command.getSetLock().getKey(), command.getSetLock().getVersion());
-            case SET_ATTRIBUTES -> isNoncurrent(context, volume, command.getSetAttributes().getKey(), command.getSetAttributes().getVersion());
+            case DELETE_VERSION ->
+                isNoncurrent(
+                        context,
+                        volume,
+                        command.getDeleteVersion().getKey(),
+                        command.getDeleteVersion().getVersion());
+            case SET_LOCK ->
+                isNoncurrent(
+                        context,
+                        volume,
+                        command.getSetLock().getKey(),
+                        command.getSetLock().getVersion());
+            case SET_ATTRIBUTES ->
+                isNoncurrent(
+                        context,
+                        volume,
+                        command.getSetAttributes().getKey(),
+                        command.getSetAttributes().getVersion());
             default -> false;
         };
     }
 
-    private static boolean isNoncurrent(ApplyContext context, VolumeState volume, String name, VersionSelector version) {
+    private static boolean isNoncurrent(
+            ApplyContext context, VolumeState volume, String name, VersionSelector version) {
         byte[] key = KeyRules.any("key", name, context.hidden);
         Entry current = context.currentEntry(volume.id, key);
         Entry selected = NoncurrentVersions.select(context.transaction, volume.id, key, current, version);

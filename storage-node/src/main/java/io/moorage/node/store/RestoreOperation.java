@@ -88,7 +88,8 @@ final class RestoreOperation {
                         entry -> context.flat(volume.id, entry),
                         volume.retained(context.leaseMs),
                         StateComparison.PRESENT,
-                        version, context.keepsOriginals)
+                        version,
+                        context.keepsOriginals)
                 .page(path, startAfter, new PageLimits(limit, MAX_RECORD_BYTES, limit * COMPARED_PER_RESTORED_KEY));
         return new StateComparison.Page(
                 page.keys().stream()

@@ -71,7 +71,8 @@ final class StateComparison {
             UnaryOperator<Entry> flat,
             RetainedStates retained,
             long from,
-            long to, boolean isExact) {
+            long to,
+            boolean isExact) {
         for (long version : new long[] {from, to}) {
             if (version != PRESENT) {
                 retained.require(version);

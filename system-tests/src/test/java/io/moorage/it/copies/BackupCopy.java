@@ -1,18 +1,18 @@
 package io.moorage.it.copies;
 
+import io.moorage.backup.VolumeBackup;
+import io.moorage.backup.VolumeRestore;
+import io.moorage.backup.repository.Repository;
+import io.moorage.backup.repository.StoredBackup;
+import io.moorage.client.VolumeStore;
+import io.moorage.objectstore.TargetLocation;
+import io.moorage.protocol.Pace;
 import io.moorage.protocol.v1.Entry;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import io.moorage.protocol.Pace;
-import io.moorage.backup.repository.Repository;
-import io.moorage.backup.repository.StoredBackup;
-import io.moorage.objectstore.TargetLocation;
-import io.moorage.backup.VolumeBackup;
-import io.moorage.backup.VolumeRestore;
-import io.moorage.client.VolumeStore;
 
 /** Incremental backups, each of which is restored into a new volume. */
 final class BackupCopy implements CopyKind {
@@ -24,7 +24,8 @@ final class BackupCopy implements CopyKind {
 
     BackupCopy(CopyScene scene) throws IOException {
         this.scene = scene;
-        TargetLocation location = new TargetLocation(scene.directory.toUri().toString(), Optional.empty(), Optional.empty(), Map.of());
+        TargetLocation location =
+                new TargetLocation(scene.directory.toUri().toString(), Optional.empty(), Optional.empty(), Map.of());
         this.repository = Repository.open(location, "password", Repository.Access.APPEND);
     }
 
@@ -38,7 +39,11 @@ final class BackupCopy implements CopyKind {
     }
 
     private VolumeBackup begin() {
-        long version = scene.source.history().createSnapshot(CopyScene.newName(), CopyScene.CALL).pin().getVersion();
+        long version = scene.source
+                .history()
+                .createSnapshot(CopyScene.newName(), CopyScene.CALL)
+                .pin()
+                .getVersion();
         return new VolumeBackup(scene.source, repository, version, 1e12);
     }
 

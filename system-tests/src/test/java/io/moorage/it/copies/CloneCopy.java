@@ -1,13 +1,13 @@
 package io.moorage.it.copies;
 
-import io.moorage.testkit.TestControlPlane;
+import io.moorage.client.VolumeStore;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Entry;
-import java.io.IOException;
-import java.util.Map;
 import io.moorage.protocol.v1.StartClone;
 import io.moorage.protocol.v1.VolumeSpec;
-import io.moorage.client.VolumeStore;
+import io.moorage.testkit.TestControlPlane;
+import java.io.IOException;
+import java.util.Map;
 
 /** Clones, whose source changes before they are read. */
 final class CloneCopy implements CopyKind {
@@ -29,9 +29,17 @@ final class CloneCopy implements CopyKind {
     @Override
     public boolean update() {
         String name = CopyScene.newName();
-        VolumeSpec.Builder spec = scene.source.replication().read().getSpec().toBuilder().setName(name);
-        scene.client.calls().submit(scene.source.volume(), Command.newBuilder().setStartClone(StartClone.newBuilder().setSpec(spec)), CopyScene.CALL);
-        clone = scene.client.store(TestControlPlane.reference(TestControlPlane.findVolume(scene.client, name).orElseThrow()));
+        VolumeSpec.Builder spec =
+                scene.source.replication().read().getSpec().toBuilder().setName(name);
+        scene.client
+                .calls()
+                .submit(
+                        scene.source.volume(),
+                        Command.newBuilder()
+                                .setStartClone(StartClone.newBuilder().setSpec(spec)),
+                        CopyScene.CALL);
+        clone = scene.client.store(TestControlPlane.reference(
+                TestControlPlane.findVolume(scene.client, name).orElseThrow()));
         return true;
     }
 

@@ -1,28 +1,29 @@
 package io.moorage.it.copies;
 
-import java.util.concurrent.atomic.AtomicInteger;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.moorage.backup.replication.ReplicationSender;
+import io.moorage.backup.replication.ReplicationTarget;
+import io.moorage.backup.replication.StandbyTarget;
+import io.moorage.client.VolumeStore;
+import io.moorage.client.replication.RoleChanges;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ReplicationState;
+import io.moorage.protocol.v1.StandbyRequest;
+import io.moorage.protocol.v1.StandbyResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Map;
-import io.moorage.backup.replication.ReplicationSender;
-import io.moorage.protocol.v1.ReplicationState;
-import io.moorage.client.replication.RoleChanges;
-import io.moorage.backup.replication.ReplicationSender.SendPolicy;
-import io.moorage.backup.replication.ReplicationSender.SendResult;
-import io.moorage.protocol.v1.StandbyRequest;
-import io.moorage.protocol.v1.StandbyResponse;
-import io.moorage.backup.replication.StandbyTarget;
-import io.moorage.client.VolumeStore;
-import static org.assertj.core.api.Assertions.assertThat;
+import java.util.concurrent.atomic.AtomicInteger;
 
-/** A standby, behind a link that loses requests and answers. The sites fail over and back. */
+/** A standby, behind a link that loses requests and answers. Files are damaged or refused, and the sites fail over and back. */
 final class StandbyCopy implements CopyKind {
     private static final String LOST = "lost on the link";
 
     private final CopyScene scene;
     private final AtomicInteger callsUntilLoss = new AtomicInteger(-1);
     private VolumeStore standby;
+    private volatile String refusedKey;
 
     StandbyCopy(CopyScene scene) {
         this.scene = scene;
@@ -33,8 +34,10 @@ final class StandbyCopy implements CopyKind {
 
     @Override
     public void disturb() throws Exception {
-        switch (scene.random.nextInt(2)) {
+        switch (scene.random.nextInt(4)) {
             case 0 -> callsUntilLoss.set(1 + scene.random.nextInt(16));
+            case 1 -> scene.damage();
+            case 2 -> refusedKey = scene.anyKey();
             default -> failOver();
         }
     }
@@ -57,14 +60,15 @@ final class StandbyCopy implements CopyKind {
     @Override
     public void heal() throws IOException {
         callsUntilLoss.set(-1);
+        refusedKey = null;
+        scene.isDamaged = false;
     }
 
     @Override
     public boolean update() throws Exception {
         ReplicationSender sender = new ReplicationSender(scene.client, scene.source.volume());
         try {
-            return sender.send(new StandbyTarget(this::call), new SendPolicy(false, 0)) == SendResult.DONE
-                    && sender.backlog(scene.source.replication().read()).entries() == 0;
+            return scene.send(sender, new StandbyTarget(this::call));
         } catch (IOException e) {
             assertThat(e).hasMessageContaining(LOST);
             return false;
@@ -75,6 +79,9 @@ final class StandbyCopy implements CopyKind {
 
     private StandbyResponse call(StandbyRequest request, InputStream body) throws IOException {
         crossLink();
+        if (request.getPut().getKey().equals(refusedKey) || request.getDelete().equals(refusedKey)) {
+            throw new ReplicationTarget.KeyRefusedException("a policy denies it");
+        }
         StandbyResponse response = standby.replication().receive(request, body);
         crossLink();
         return response;

@@ -1,21 +1,22 @@
 package io.moorage.it.copies;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.moorage.it.S3Fixture;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.testkit.DiskDamage;
+import io.moorage.testkit.InProcessCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import net.jqwik.api.EdgeCasesMode;
+import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.lifecycle.AfterContainer;
 import net.jqwik.api.lifecycle.BeforeContainer;
-import io.moorage.testkit.DiskDamage;
-import net.jqwik.api.EdgeCasesMode;
-import io.moorage.protocol.v1.Entry;
-import net.jqwik.api.Example;
-import java.nio.file.Files;
-import net.jqwik.api.ForAll;
-import java.io.IOException;
-import io.moorage.testkit.InProcessCluster;
-import java.util.Map;
-import java.nio.file.Path;
-import net.jqwik.api.Property;
-import io.moorage.it.S3Fixture;
-import net.jqwik.api.ShrinkingMode;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * A copy is true, or says what it lacks. Draws a volume, its history and one {@link CopyKind}, and disturbs either side. Whenever the
@@ -67,7 +68,9 @@ class TrueCopyProperties {
             }
             copy.heal();
             for (int round = 1; !updateAndCompare(scene, copy, trial); round++) {
-                assertThat(round).as(trial + ": rounds until the copy is complete").isLessThan(HEALING_ROUNDS);
+                assertThat(round)
+                        .as(trial + ": rounds until the copy is complete")
+                        .isLessThan(HEALING_ROUNDS);
             }
         }
     }
@@ -89,7 +92,10 @@ class TrueCopyProperties {
         if (isComplete) {
             Map<String, Entry> actual = copy.read();
             assertThat(actual.keySet()).as(trial).isEqualTo(expected.keySet());
-            expected.forEach((key, entry) -> assertThat(copy.withoutExceptions(actual.get(key).toBuilder()).build()).as(trial).isEqualTo(copy.withoutExceptions(entry.toBuilder()).build()));
+            expected.forEach((key, entry) -> assertThat(
+                            copy.withoutExceptions(actual.get(key).toBuilder()).build())
+                    .as(trial)
+                    .isEqualTo(copy.withoutExceptions(entry.toBuilder()).build()));
         }
         return isComplete;
     }

@@ -12,9 +12,11 @@ import io.moorage.backup.replication.ReplicationSender.SendResult;
 import io.moorage.backup.replication.StandbyConnection;
 import io.moorage.backup.replication.StandbyTarget;
 import io.moorage.client.CallOptions;
+import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.replication.RoleChanges;
+import io.moorage.client.replication.UnsentKeys;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.crds.SiteTypes.ReplicateTo;
 import io.moorage.it.S3Fixture;
@@ -28,6 +30,7 @@ import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.GrantLease;
 import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.KvPut;
+import io.moorage.protocol.v1.Original;
 import io.moorage.protocol.v1.PosixChange;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.ReplicationState;
@@ -367,21 +370,58 @@ class SecondSiteTest {
 
     @Test
     void foreignOrEmptiedSourceLeavesTheTargetAlone() throws Exception {
+        Precondition old = Precondition.newBuilder()
+                .setOriginal(Original.newBuilder().setModifiedAtMs(1))
+                .build();
+        for (int i = 0; i < 10; i++) {
+            a.put(new PutOptions("old" + i, "", List.of(), old, List::of), InputStream.nullInputStream(), 0, CALL);
+        }
         sync(a, b);
         VolumeStore recreated = newVolume();
         promote(recreated, "", 0);
         assertThatThrownBy(() -> send(recreated, b)).hasMessageContaining("did not come from this volume");
-        a.deleteTree("", 10, CALL);
+        a.deleteTree("", 20, CALL);
         assertThat(send(a, b)).isEqualTo(SendResult.SOURCE_EMPTIED);
-        assertThat(contents(b)).containsOnlyKeys("kept");
+        assertThat(contents(b)).hasSize(11);
 
         promote(b, "", 2);
         assertThat(send(b, recreated)).isEqualTo(SendResult.TWO_PRIMARIES);
         demote(recreated);
         sync(b, recreated);
-        b.deleteTree("", 10, CALL);
+        b.deleteTree("", 20, CALL);
         sender(b).send(link(recreated), new SendPolicy(true, 0));
         assertThat(contents(recreated)).isEmpty();
+    }
+
+    @Test
+    void emptiedInboxIsReplicated() throws Exception {
+        for (int i = 0; i < 20; i++) {
+            put(a, "job" + i, 1);
+        }
+        sync(a, b);
+        a.deleteTree("", 100, CALL);
+        sync(a, b);
+    }
+
+    @Test
+    void refusedFileDelaysAPlannedSwitchAndSurvivesAForcedOne() throws Exception {
+        TestControlPlane.changeSettings(S3Fixture.client(), name(b), spec -> spec.setQuotaBytes(150_000));
+        put(a, "big", 200_000);
+        demote(a);
+        send(a, b);
+        assertThat(contents(b)).containsOnlyKeys("kept");
+        assertThat(unsent(b)).contains("'big' is refused", "raise its quota").doesNotContain("delete");
+        assertThat(state(a).getDemotionToken()).isEmpty();
+
+        promote(b, "", 2);
+        sync(b, a);
+        assertThat(state(b).getIncompleteStart().getUnsent().getKeys(0).getKey())
+                .isEqualTo("big");
+        assertThat(a.stat("big", inDivergedSnapshot(a))).isPresent();
+    }
+
+    private static String unsent(VolumeStore volume) {
+        return String.join("\n", UnsentKeys.describe(state(volume).getBase().getUnsent()));
     }
 
     @Test
@@ -416,7 +456,8 @@ class SecondSiteTest {
     void locksNeedAndReachAVersionedStandby() throws Exception {
         sync(a, b);
         a.versions().setLegalHold("kept", VersionedStore.newest(), true, CALL);
-        assertThatThrownBy(() -> send(a, b)).hasMessageContaining("spec.versioning");
+        send(a, b);
+        assertThat(unsent(a)).contains("spec.versioning");
         s3.putBucketVersioning(
                 request -> request.bucket(name(b)).versioningConfiguration(versioning -> versioning.status("Enabled")));
         sync(a, b);

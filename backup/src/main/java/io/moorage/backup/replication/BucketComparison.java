@@ -1,0 +1,221 @@
+package io.moorage.backup.replication;
+
+import com.google.common.collect.Maps;
+import io.moorage.backup.FileAttempts;
+import io.moorage.backup.replication.ChangedKeys.ChangedKey;
+import io.moorage.client.EntryReader;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeStore;
+import io.moorage.client.replication.RoleChanges;
+import io.moorage.client.replication.UnsentKeys;
+import io.moorage.objectstore.StoreFailures;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.BucketScan;
+import io.moorage.protocol.v1.BucketState;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ListResponse;
+import io.moorage.protocol.v1.ReplicationState;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.services.s3.model.S3Object;
+
+/**
+ * Compares a replica bucket with its volume, page by page, once a day and when {@code fsck} asks.
+ *
+ * <p>The listing proves that an object exists with its size. Its content is verified only if the store has written it since the last
+ * comparison began, or before its entry was written. So apart from the listing, the work follows the changes.
+ *
+ * <p>A comparison only reads, and runs beside the rounds of replication. The next round sends the differing keys again, and stores the
+ * position in the volume. So the bucket has one writer, and a restart forgets no difference. Objects without an entry may be somebody
+ * else's only copy: they are reported, and stay. Thread-safe, with one caller of {@link #step} at a time.
+ */
+@NullMarked
+public final class BucketComparison {
+    private static final Duration INTERVAL = Duration.ofDays(1);
+    private static final Duration STEP_TIME = Duration.ofSeconds(10);
+    private static final int PAGE = 1000;
+
+    /** These two bound the time by which findings delay a round. */
+    private static final long MAX_DIFFERING_BYTES = 64 << 20;
+
+    private static final int MAX_EXTRA = 100;
+
+    /**
+     * What the volume's state does not have yet.
+     *
+     * @param scan has the position after these keys; its counts are out of date
+     * @param extra objects that had no entry. Their deletion may have been on its way
+     */
+    record Findings(BucketScan scan, List<ChangedKey> differing, List<String> extra, boolean isLast) {
+        private boolean needsRound() {
+            return isLast || !differing.isEmpty() || !extra.isEmpty();
+        }
+
+        /** Whether they are worth a round of their own. */
+        boolean isUrgent(BucketState recorded) {
+            return needsRound()
+                    || scan.getFailure().isEmpty()
+                            != recorded.getRunning().getFailure().isEmpty();
+        }
+
+        /** Mends them in a round that has sent its changes, and returns the state to record with its checkpoint. */
+        BucketState mend(BucketState recorded, RoundTransfer round, BucketMirror bucket)
+                throws IOException, InterruptedException {
+            round.resend(differing);
+            List<String> foreign = extra.stream()
+                    .filter(key ->
+                            !round.accountsFor(key) && (!MirroredObjects.isPortable(key) || !bucket.isAbsent(key)))
+                    .toList();
+            BucketScan before = recorded.getRunning();
+            BucketScan.Builder next = scan.toBuilder()
+                    .setDiffering(before.getDiffering() + differing.size())
+                    .setForeign(before.getForeign() + foreign.size())
+                    .setFirstForeign(
+                            before.getForeign() > 0 || foreign.isEmpty()
+                                    ? before.getFirstForeign()
+                                    : Reasons.foreign(foreign.get(0)));
+            return (isLast
+                            ? recorded.toBuilder().clearRunning().setLast(next.clearLastKey())
+                            : recorded.toBuilder().setRunning(next))
+                    .build();
+        }
+    }
+
+    private final VolumeStore store;
+    private final AtomicReference<@Nullable Findings> unrecorded = new AtomicReference<>();
+
+    BucketComparison(VolumeStore store) {
+        this.store = store;
+    }
+
+    Optional<Findings> findings() {
+        return Optional.ofNullable(unrecorded.get());
+    }
+
+    void forget(Findings recorded) {
+        unrecorded.compareAndSet(recorded, null);
+    }
+
+    /** Whether the next step must wait until a round has taken the findings. */
+    public boolean awaitsRound() {
+        return findings().filter(Findings::needsRound).isPresent();
+    }
+
+    /** Whether a comparison has begun, or should begin. */
+    public boolean isDue(Instant now) {
+        ReplicationState state = store.replication().read().getReplication();
+        BucketState bucket = state.getBucket();
+        return state.hasBucket()
+                && state.hasBase()
+                && RoleChanges.isSender(state)
+                && (bucket.hasRunning()
+                        || bucket.getRequests() > bucket.getLast().getRequest()
+                        || Math.abs(now.toEpochMilli() - bucket.getLast().getStartedMs()) >= INTERVAL.toMillis());
+    }
+
+    /** Compares the next keys. Call it while the comparison {@link #isDue}, unless it {@link #awaitsRound}. */
+    public void step(BucketReader bucket, InstantSource clock) throws IOException {
+        // Read before the state, in which a round stores the findings before it forgets them.
+        Optional<BucketScan> ahead = findings().map(Findings::scan);
+        ReplicationState state = store.replication().read().getReplication();
+        BucketScan.Builder scan =
+                ahead.orElse(state.getBucket().getRunning()).toBuilder().clearFailure();
+        try {
+            if (scan.getLastKey().isEmpty()) {
+                scan.setRequest(state.getBucket().getRequests())
+                        .setStartedMs(clock.millis())
+                        .setStoreTimeMs(bucket.recentTimeMs());
+            }
+            unrecorded.set(comparePage(state, scan.build(), bucket, clock));
+        } catch (SdkException e) {
+            String reason = Reasons.foreign(StoreFailures.describe(e));
+            unrecorded.set(new Findings(scan.setFailure(reason).build(), List.of(), List.of(), false));
+            throw new IOException(reason, e);
+        }
+    }
+
+    private Findings comparePage(ReplicationState state, BucketScan scan, BucketReader bucket, InstantSource clock)
+            throws IOException {
+        NavigableMap<String, S3Object> objects = bucket.list(scan.getLastKey(), PAGE);
+        ListResponse page = store.list("", "", scan.getLastKey(), PAGE, ChangedKeys.READ);
+        Map<String, Entry> entries = Maps.uniqueIndex(page.getEntriesList(), Entry::getKey);
+        NavigableSet<String> keys = new TreeSet<>(objects.navigableKeySet());
+        keys.addAll(entries.keySet());
+        // Both listings are complete only up to the earlier of their ends.
+        Optional<String> end = Stream.of(
+                        objects.size() < PAGE ? "" : objects.lastKey(),
+                        page.getTruncated() ? page.getNextStartAfter() : "")
+                .filter(key -> !key.isEmpty())
+                .min(StoreLimits.KEY_ORDER);
+        UnsentKeys unsent = new UnsentKeys(state.getBase().getUnsent());
+        List<ChangedKey> differing = new ArrayList<>();
+        List<String> extra = new ArrayList<>();
+        long bytes = 0;
+        Instant deadline = clock.instant().plus(STEP_TIME);
+        for (String key : end.map(last -> keys.headSet(last, true)).orElse(keys)) {
+            Entry entry = entries.get(key);
+            if (entry == null || !KeyTransfer.isReplicated(entry)) {
+                if (objects.containsKey(key) && !key.equals(BucketMirror.MARKER)) {
+                    extra.add(key);
+                }
+            } else if (!unsent.isListed(key) && differs(entry, objects.get(key), state, bucket)) {
+                differing.add(ChangedKey.of(entry));
+                bytes += entry.getSize();
+            }
+            if (bytes >= MAX_DIFFERING_BYTES
+                    || extra.size() >= MAX_EXTRA
+                    || clock.instant().isAfter(deadline)) {
+                end = Optional.of(key);
+                break;
+            }
+        }
+        return new Findings(scan.toBuilder().setLastKey(end.orElse("")).build(), differing, extra, end.isEmpty());
+    }
+
+    /** Entries that have changed since the base do not count, because a round sends them anyway. */
+    private boolean differs(Entry entry, @Nullable S3Object object, ReplicationState state, BucketReader bucket)
+            throws IOException {
+        Predicate<Entry> isSent =
+                each -> KeyTransfer.changedAt(each) <= state.getBase().getVersion();
+        if (!isSent.test(entry)
+                || !MirroredObjects.canStore(entry)
+                || (object != null
+                        && wasVerified(object, entry, state.getBucket().getLast()))) {
+            return false;
+        }
+        try (EntryReader reader = store.open(entry.getKey(), ChangedKeys.READ).orElse(null)) {
+            if (reader == null || bucket.has(reader)) {
+                return false;
+            }
+        } catch (MoorageException e) {
+            // The object cannot be verified. The round lists the file as damaged, and leaves the object alone.
+            FileAttempts.checkIsAboutFile(e, store, entry.getKey(), ChangedKeys.READ);
+        }
+        return store.stat(entry.getKey(), ChangedKeys.READ).filter(isSent).isPresent();
+    }
+
+    /** An object that is older than its entry may be an earlier version that has become current again. Stores round times to seconds. */
+    private static boolean wasVerified(S3Object object, Entry entry, BucketScan last) {
+        return object.lastModified() != null
+                && Objects.equals(object.size(), entry.getSize())
+                && object.lastModified().toEpochMilli() < last.getStoreTimeMs()
+                && object.lastModified().plusSeconds(1).toEpochMilli() > entry.getModifiedAtMs();
+    }
+}
