@@ -255,6 +255,9 @@ spec:
                 description: Scheduled time of the latest run whose backups are all complete.
                 format: date-time
                 type: string
+              lockExtensionFailed:
+                description: Whether maintenanceFailure comes from a run that only extends object locks.
+                type: boolean
               maintenanceFailure:
                 description: "Why the latest maintenance has failed, such as which files are damaged. Absent if it has succeeded."
                 type: string
@@ -476,6 +479,8 @@ spec:
               lastSuccessfulTime:
                 format: date-time
                 type: string
+              lockExtensionFailed:
+                type: boolean
               maintenanceFailure:
                 type: string
               nextScheduleTime:

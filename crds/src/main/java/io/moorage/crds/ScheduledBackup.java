@@ -142,7 +142,10 @@ public class ScheduledBackup
 
             @JsonPropertyDescription(
                     "Why the latest maintenance has failed, such as which files are damaged. Absent if it has succeeded.")
-            String maintenanceFailure) {
+            String maintenanceFailure,
+
+            @JsonPropertyDescription("Whether maintenanceFailure comes from a run that only extends object locks.")
+            Boolean lockExtensionFailed) {
         public ScheduledBackupStatus {
             conditions = conditions == null ? List.of() : List.copyOf(conditions);
         }

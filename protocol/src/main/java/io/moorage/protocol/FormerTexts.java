@@ -91,6 +91,11 @@ public final class FormerTexts {
                 .build();
     }
 
+    /** Whether an earlier operator wrote this maintenanceFailure of a ScheduledBackup for a run that only extends object locks. */
+    public static boolean isOfLockExtension(String maintenanceFailure) {
+        return maintenanceFailure.startsWith("object locks, if the repository has any, were not extended: ");
+    }
+
     /** Returns the detail that a node has sent, or else the detail for which its message stands. The reason may be UNSPECIFIED. */
     public static RefusalDetail complete(RefusalDetail sent, ErrorCode code, String message) {
         if (sent.getReason() != RefusalReason.REFUSAL_REASON_UNSPECIFIED) {

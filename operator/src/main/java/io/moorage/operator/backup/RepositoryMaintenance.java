@@ -10,6 +10,7 @@ import io.moorage.crds.Volume;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.mover.Movers;
+import io.moorage.protocol.FormerTexts;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.JobErrorKind;
 import io.moorage.protocol.v1.JobSpec;
@@ -185,16 +186,24 @@ final class RepositoryMaintenance {
     private void reportExtension(ScheduledBackup schedule, ScheduledBackupStatusBuilder status, JobStatus job) {
         Optional<String> failure = failure(job).map(cause -> NOT_EXTENDED + cause);
         failure.ifPresent(why -> events.warning(schedule, FAILED, why));
-        if (status.maintenanceFailure() == null || status.maintenanceFailure().startsWith(NOT_EXTENDED)) {
-            status.maintenanceFailure(failure.orElse(null));
+        if (status.maintenanceFailure() == null || isFailureOfExtension(status)) {
+            status.maintenanceFailure(failure.orElse(null)).lockExtensionFailed(failure.isPresent() ? true : null);
         }
+    }
+
+    /** Whether the status's failure ends with the next extension of object locks. An earlier release wrote only the text. */
+    static boolean isFailureOfExtension(ScheduledBackupStatusBuilder status) {
+        return status.lockExtensionFailed() == null
+                ? FormerTexts.isOfLockExtension(status.maintenanceFailure())
+                : status.lockExtensionFailed();
     }
 
     /** An earlier operator may have started the job, so the mover says when it began. */
     private void report(ScheduledBackup schedule, ScheduledBackupStatusBuilder status, JobStatus job, Run run) {
         long beganMs = job.getMaintenance().getBeganMs();
         status.lastMaintenanceTime((beganMs == 0 ? run.start : Instant.ofEpochMilli(beganMs)).toString())
-                .maintenanceFailure(failure(job).orElse(null));
+                .maintenanceFailure(failure(job).orElse(null))
+                .lockExtensionFailed(failure(job).isPresent() ? false : null);
         failure(job)
                 .ifPresentOrElse(
                         why -> events.warning(schedule, FAILED, why),
