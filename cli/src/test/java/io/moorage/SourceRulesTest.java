@@ -51,9 +51,6 @@ class SourceRulesTest {
             "ServerSideApply",
             "VaultKey");
 
-    /** These read a status that has no field for it: the figures at the end of a message, and a prefix that the class itself writes. */
-    private static final Set<String> OF_STATUSES = Set.of("ProgressLine", "RepositoryMaintenance");
-
     private static final Map<Path, String> SOURCES = new HashMap<>();
 
     @BeforeAll
@@ -77,8 +74,7 @@ class SourceRulesTest {
                 .allMatch(READS_WORDS.asPredicate());
         assertThat(classesWith(READS_WORDS))
                 .contains("FormerTexts")
-                .filteredOn(name ->
-                        !OF_EARLIER_RELEASES.contains(name) && !OF_OTHERS.contains(name) && !OF_STATUSES.contains(name))
+                .filteredOn(name -> !OF_EARLIER_RELEASES.contains(name) && !OF_OTHERS.contains(name))
                 .as(
                         "decide by a code, a RefusalReason or a field; list here only classes that read the texts of others")
                 .isEmpty();

@@ -1,6 +1,11 @@
 package io.moorage.cli;
 
+import com.google.common.base.Strings;
+import io.moorage.cli.rest.Clients;
+import io.moorage.sdk.MoorageApi;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
@@ -28,6 +33,10 @@ public abstract class CliCommand implements Callable<Integer> {
         if (name.matches(LOCAL_ONLY)) {
             session.checkIsLocal(name);
         }
+        if (name.matches("moorage (serve|server)")
+                && !Strings.isNullOrEmpty(spec.findOption("--api").getValue())) {
+            throw Failure.usage("`" + name + "` starts a server, and --address says where it listens; omit --api");
+        }
         if (name.matches(CHANGES_BY_REQUEST)) {
             session.interruption()
                     .leaves(() -> "if the cluster has already accepted a change, that change stays or continues there");
@@ -38,6 +47,19 @@ public abstract class CliCommand implements Callable<Integer> {
     /** The value of --timeout, which every command inherits. */
     protected final Duration timeout() {
         return spec.findOption("--timeout").getValue();
+    }
+
+    /** Returns a client of the local cluster, also if MOORAGE_API and MOORAGE_CREDENTIALS are set for another one. */
+    protected final MoorageApi localClient() throws IOException {
+        if (session.remoteApi().isEmpty()) {
+            return session.client();
+        }
+        Session local = new Session(
+                session.console(),
+                Map.of("MOORAGE_DATA", session.dataDirectory().toString()));
+        // Without a cluster, this fails instead of using the default address.
+        local.cluster();
+        return Clients.of(local.endpoint(), timeout(), "see `" + session.moorage() + " logs`");
     }
 
     /** @throws Failure that tells the user what went wrong, and what to do */

@@ -36,7 +36,25 @@ import picocli.CommandLine.ParseResult;
  */
 class OptionPairsTest {
     private static final String SENDS_CHANGES =
-            "moorage (volume (create|clone|set|rm)|user (create|set)|snapshot (create|restore)|kv (put|cas))";
+            "moorage (volume (create|clone|set|rm|encrypt|rotate-key|end-mount)|user (create|set|rm)|snapshot (create|restore|rm)"
+                    + "|kv (put|cas|del|lock)|node (cordon|uncordon|drain|add|rm)|members (add|remove|transfer)|recover|fsck)";
+
+    /** The other commands, by the reason why the recording server cannot judge them. */
+    private static final Map<String, String> NOT_GENERATED = Map.of(
+            "they change no stored data",
+            "ready|config|status|console|jobs|busiest|logs|whoami|can|cat|ls|stat|du|diff|share|members|completion|help"
+                    + "|volume (ls|show|unreadable|mounts|analyze|unlocked)|snapshot (ls|show)|backup ls|user ls|kv (get|ls|watch)",
+            "their requests depend on the files of a volume",
+            "put|get|rm|mv|cp|sync|mkdir",
+            "they start or stop processes",
+            "up|down|serve|server|node (start|stop)|mount|unmount",
+            "they need a repository or the local Kubernetes",
+            "backup (create|verify)|restore|volume erase",
+            "its request comes from standard input",
+            "kv txn");
+
+    /** These options only say how long to wait after the server has accepted the request. */
+    private static final List<String> AFTER_THE_REQUEST = List.of("--no-wait", "--wait");
 
     @TempDir
     Path directory;
@@ -50,12 +68,33 @@ class OptionPairsTest {
         new AccessKey("IMPORTED", "imported-secret").write(directory.resolve("key"));
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {
-            changes.add(exchange.getRequestURI()
-                    + new String(exchange.getRequestBody().readAllBytes(), UTF_8));
-            exchange.sendResponseHeaders(409, -1);
+            String request = exchange.getRequestMethod() + " " + exchange.getRequestURI()
+                    + new String(exchange.getRequestBody().readAllBytes(), UTF_8);
+            byte[] answer = answerBeforeChange(request).getBytes(UTF_8);
+            if (answer.length == 0 || request.contains("/check-contents")) {
+                changes.add(request.replaceAll("\\d{8}-\\d{6}\\.\\d+|elapsedMs=\\d+", "TIME"));
+            }
+            if (answer.length == 0) {
+                exchange.sendResponseHeaders(409, -1);
+            } else {
+                exchange.getResponseHeaders().add("X-Moorage-Answer", "1");
+                exchange.getResponseHeaders().add("Content-Type", "application/json");
+                exchange.sendResponseHeaders(200, answer.length);
+                exchange.getResponseBody().write(answer);
+            }
             exchange.close();
         });
         server.start();
+    }
+
+    /** Answers what commands ask before they send their change; "" for any other request. */
+    private static String answerBeforeChange(String request) {
+        if (request.matches("GET .*/volumes/encrypted")) {
+            return "{\"encryption\":{\"keyGeneration\":1}}";
+        }
+        return request.matches("GET .*/(volumes/plain|log/.*)|.*/check-contents.*|.*\"acceptDataLoss\":false.*")
+                ? "{\"group\":\"g\"}"
+                : "";
     }
 
     @AfterEach
@@ -85,6 +124,17 @@ class OptionPairsTest {
                 parent.getSubcommands().values().stream().distinct().flatMap(OptionPairsTest::commands));
     }
 
+    private static String line(CommandSpec command, String options) {
+        return switch (command.qualifiedName()) {
+            case "moorage kv lock" -> line(command).replace(" command", options + " -- true");
+            case "moorage volume encrypt" -> "volume encrypt plain" + options;
+            case "moorage volume rotate-key" -> "volume rotate-key encrypted" + options;
+            case "moorage volume end-mount" -> "volume end-mount volume 1" + options;
+            case "moorage snapshot rm" -> "snapshot rm volume@name" + options;
+            default -> line(command).replace("members ", "members volume ") + options;
+        };
+    }
+
     private static String line(CommandSpec command) {
         return command.qualifiedName().substring("moorage ".length())
                 + command.positionalParameters().stream()
@@ -110,16 +160,68 @@ class OptionPairsTest {
     }
 
     @Test
+    void eachCommandIsGeneratedOrListedWithItsReason() {
+        assertThat(commands(TestSession.commands())
+                        .filter(command ->
+                                command.parent() != null && !(command.userObject() instanceof CliCommand.Group))
+                        .map(CommandSpec::qualifiedName))
+                .as("add the command to SENDS_CHANGES, or else to NOT_GENERATED")
+                .allMatch(name -> name.matches(SENDS_CHANGES)
+                        != name.matches("moorage (" + String.join("|", NOT_GENERATED.values()) + ")"));
+    }
+
+    @Test
+    void optionsThatWouldBeDroppedAreRefused() {
+        String restore = "restore --from " + directory;
+        String azure = "backup verify --from azblob://backups --endpoint " + url();
+        Map.of(
+                        restore + " --volume v --resume-schedules",
+                        "omit --resume-schedules",
+                        restore + " --prefix p --resume-schedules",
+                        "omit --resume-schedules",
+                        restore + " --volume v --in-place --manifests other",
+                        "omit 'other'",
+                        restore + " --manifests main --dry-run",
+                        "omit --dry-run",
+                        azure + " --region r",
+                        "omit --region",
+                        azure + " --addressing-style Path",
+                        "omit --region and --addressing-style",
+                        "kv lock v:n true --debug",
+                        "then --, then the command",
+                        "up --nodes 0 --tls --no-tls",
+                        "tls",
+                        "serve --port 0 --api " + url(),
+                        "omit --api",
+                        "--api " + url() + " server --address :none",
+                        "omit --api")
+                .forEach((line, remedy) -> {
+                    assertThat(send(line)).as(line).isEmpty();
+                    assertThat(said.toString(UTF_8)).as(line).contains(remedy);
+                });
+        assertThat(send("kv lock v:n -- true --debug -- a")).isNotEmpty();
+    }
+
+    @Test
+    void groupThatIsNamedTwiceIsRecoveredOnce() {
+        send("recover g g --lost n");
+        assertThat(said.toString(UTF_8)).containsOnlyOnce("would continue");
+    }
+
+    @Test
     void eachOptionOfAPairReachesTheServerOrNothingDoes() {
         commands(TestSession.commands())
                 .filter(command -> command.qualifiedName().matches(SENDS_CHANGES))
                 .forEach(command -> {
                     List<OptionSpec> options = command.options().stream()
                             .filter(option -> !option.inherited() && !option.usageHelp() && !option.versionHelp())
+                            .filter(option -> !AFTER_THE_REQUEST.contains(option.longestName()))
                             .toList();
                     Map<String, List<String>> sent = new HashMap<>();
                     Function<String, List<String>> with =
-                            words -> sent.computeIfAbsent(line(command) + words, this::send);
+                            words -> sent.computeIfAbsent(line(command, words), this::send);
+                    // A request that differs each time would make every option seem obeyed.
+                    assertThat(with.apply("")).isEqualTo(send(line(command, "")));
                     for (OptionSpec first : options) {
                         for (OptionSpec second : options.subList(options.indexOf(first), options.size())) {
                             String one = word(first, 1);

@@ -33,8 +33,11 @@ public final class TimeLeft {
 
     /** Returns what is known of "reading the contents: 34%, 2 min left". */
     public static String describe(String stage, @Nullable Integer percent, @Nullable Long seconds) {
-        return percent == null
-                ? stage
-                : stage + ": " + percent + "%" + (seconds == null ? "" : ", " + roughly(seconds) + " left");
+        return percent == null ? stage : stage + ": " + figures(percent, seconds);
+    }
+
+    /** Returns what is known of "34%, 2 min left"; "" without a percentage. */
+    public static String figures(@Nullable Integer percent, @Nullable Long seconds) {
+        return percent == null ? "" : percent + "%" + (seconds == null ? "" : ", " + roughly(seconds) + " left");
     }
 }

@@ -82,7 +82,7 @@ public final class BackupCommands extends CliCommand.Group {
             awaitEarlierBackups(cluster, resource);
             cluster.apply(secret);
             cluster.apply(resource);
-            JsonNode backup = ProgressLine.awaitOutcome(session, cluster, resource, FAILURES);
+            JsonNode backup = CopyWait.awaitOutcome(session, cluster, resource, FAILURES);
             if (!LocalClusterClient.isTrue(backup, Moorage.READY)) {
                 cluster.delete(resource);
                 repository.warnOfOtherPasswords(session);
@@ -109,7 +109,7 @@ public final class BackupCommands extends CliCommand.Group {
                         "waiting for Backup " + earlier.at("/metadata/name").asText()
                                 + ", which is still copying this volume; the new backup then copies only the changes");
                 try {
-                    ProgressLine.awaitOutcome(session, cluster, earlier, FAILURES);
+                    CopyWait.awaitOutcome(session, cluster, earlier, FAILURES);
                 } catch (Failure e) {
                     // The earlier Backup may have been deleted.
                     if (e.exitCode() != ExitCode.NOT_FOUND) {

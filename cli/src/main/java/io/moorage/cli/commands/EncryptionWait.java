@@ -69,7 +69,11 @@ final class EncryptionWait {
         if (OBSTACLES.contains(reason)) {
             return new State(isDone, message, Comparators.min(timeout, OBSTACLE_PATIENCE), ExitCode.CONFLICT);
         }
-        String problem = VolumeCommands.reason(volume);
+        // The reason of a volume that is being restored includes a rate, which also changes while the work stands
+        // still.
+        Optional<ListedJob> restore =
+                VolumeCommands.reason(volume).isEmpty() ? Optional.empty() : findJob(jobs, "restore");
+        String problem = restore.isPresent() ? "it is being restored" : VolumeCommands.reason(volume);
         boolean isWorking = !reason.isEmpty()
                 && volume.status().replicas().stream()
                         .noneMatch(replica -> replica.state().equals("unreachable"));
@@ -78,7 +82,7 @@ final class EncryptionWait {
                 problem.isEmpty() ? message : message + "; " + problem,
                 isWorking ? Comparators.max(timeout, REWRITE_PATIENCE) : timeout,
                 ExitCode.UNAVAILABLE,
-                findJob(jobs, JOB_KINDS.get(reason)));
+                restore.or(() -> findJob(jobs, JOB_KINDS.get(reason))));
     }
 
     /** The job only adds figures to the output, so no failure to read it ends the wait. */

@@ -102,7 +102,7 @@ public final class FsckCommand extends CliCommand {
     }
 
     private static void show(ProgressLine line, CheckReport.Progress progress, String remark) {
-        line.show(TimeLeft.describe(progress.stage() + remark, progress.percent(), progress.secondsLeft()));
+        line.show(progress.stage() + remark, TimeLeft.figures(progress.percent(), progress.secondsLeft()));
     }
 
     private static CheckReport withFaults(CheckReport report, List<String> more) {

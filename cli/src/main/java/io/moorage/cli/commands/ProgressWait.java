@@ -21,7 +21,7 @@ final class ProgressWait {
     /**
      * One look at the work.
      *
-     * @param text what is going on; a change of it counts as progress
+     * @param text what is going on; a change of it counts as progress, so rates and estimates belong to the job
      * @param patience how long the text may stay the same
      * @param exitCode of the command if it stays the same for longer
      * @param job that does the work, if it is known; only bytes that it gets done count as progress
@@ -31,15 +31,15 @@ final class ProgressWait {
             this(isDone, text, patience, exitCode, Optional.empty());
         }
 
-        String describe() {
+        String words() {
             return text
                     + job.flatMap(ListedJob::obstacle)
                             .map(obstacle -> "; its job " + obstacle)
-                            .orElse("")
-                    + job.map(ListedJob::progress)
-                            .filter(figures -> !figures.isEmpty())
-                            .map(figures -> ": " + figures)
                             .orElse("");
+        }
+
+        String figures() {
+            return job.map(ListedJob::progress).orElse("");
         }
     }
 
@@ -62,8 +62,8 @@ final class ProgressWait {
                 if (state.isDone()) {
                     return answer;
                 }
-                line.show(state.describe());
-                String text = ProgressLine.withoutEstimates(state.text());
+                line.show(state.words(), state.figures());
+                String text = state.text();
                 // The attempts of a failing job may do the same bytes again and again.
                 long bytes = state.job()
                         .filter(job -> !job.isFailing())
@@ -78,7 +78,8 @@ final class ProgressWait {
                 if (stalled.compareTo(state.patience()) >= 0) {
                     throw Failure.of(
                             state.exitCode(),
-                            what + ", and nothing has changed for " + Units.duration(stalled) + ": " + state.describe()
+                            what + ", and nothing has changed for " + Units.duration(stalled) + ": "
+                                    + ProgressLine.join(state.words(), state.figures())
                                     + ". The change is recorded, and continues when it can" + remedy);
                 }
                 Thread.sleep(POLL_INTERVAL.toMillis());

@@ -42,9 +42,11 @@ public final class RecoverCommand extends CliCommand {
 
     @Override
     protected ExitCode run() throws IOException {
-        List<String> affected = groups.isEmpty() ? groupsWithoutMajority() : groups;
+        List<String> affected = groups.isEmpty()
+                ? groupsWithoutMajority()
+                : groups.stream().distinct().toList();
         if (affected.isEmpty()) {
-            session.info("every group has a majority; there is nothing to recover");
+            session.printAnswer(Map.of("items", List.of()), "every group has a majority; there is nothing to recover");
             return ExitCode.DONE;
         }
         // Plan all groups before changing any: one plan may be refused.

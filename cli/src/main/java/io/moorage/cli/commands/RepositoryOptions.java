@@ -72,6 +72,9 @@ final class RepositoryOptions {
                     url
                             + " is a local directory, so omit --endpoint, --region and --addressing-style; for a bucket, write s3://BUCKET/PREFIX");
         }
+        if (url.startsWith("azblob:") && (region != null || addressingStyle != null)) {
+            throw Failure.usage(url + " is not reached by S3, so omit --region and --addressing-style");
+        }
         if (endpoint != null && !endpoint.matches("https?://[!-~&&[^\"<>\\\\^`{|}]]+")) {
             throw Failure.usage("--endpoint is '" + endpoint + "'; write a URL such as https://s3.example.org:9000");
         }

@@ -204,6 +204,17 @@ public final class RestoreCommand extends CliCommand {
         if (inPlace && resumeSchedules) {
             throw Failure.usage("--in-place restores no schedules; omit --resume-schedules");
         }
+        if (resumeSchedules && (volume != null || !prefix.isEmpty())) {
+            throw Failure.usage("--volume and --prefix restore no schedules; omit --resume-schedules");
+        }
+        if (inPlace && manifestsFor != null && !manifestsFor.isEmpty()) {
+            throw Failure.usage("--in-place restores into the cluster that has the volume; omit '" + manifestsFor
+                    + "' after --manifests");
+        }
+        if (dryRun && manifestsFor != null && !inPlace) {
+            throw Failure.usage(
+                    "--manifests changes nothing itself, but the resources that it prints do restore; omit --dry-run");
+        }
         if (delete && !inPlace) {
             throw Failure.usage("--delete needs --in-place, because a new volume has no other files");
         }
@@ -314,7 +325,7 @@ public final class RestoreCommand extends CliCommand {
         LocalClusterClient cluster = session.clusterClient();
         int nodes = cluster.nodes().orElse(1);
         Set<String> deleted = new HashSet<>();
-        session.client().volumes().listDeleted().forEach(volume -> deleted.add(volume.name()));
+        localClient().volumes().listDeleted().forEach(volume -> deleted.add(volume.name()));
         return new Destination(cluster, nodes, deleted);
     }
 
@@ -385,7 +396,7 @@ public final class RestoreCommand extends CliCommand {
      * were restored.
      */
     private Optional<String> await(PlannedResource volume, LocalClusterClient cluster) throws IOException {
-        JsonNode outcome = ProgressLine.awaitOutcome(
+        JsonNode outcome = CopyWait.awaitOutcome(
                 session, cluster, volume.resource(), List.of(FAILED, DAMAGED, Moorage.DATA_UNAVAILABLE));
         if (LocalClusterClient.isTrue(outcome, Moorage.READY)) {
             return Optional.empty();

@@ -66,7 +66,7 @@ final class RestoreInPlace {
                     + ", which continues if this command is interrupted; `kubectl delete restores.moorage.io " + name
                     + "` stops it");
         }
-        JsonNode outcome = ProgressLine.awaitOutcome(session, cluster, restore, FAILURES);
+        JsonNode outcome = CopyWait.awaitOutcome(session, cluster, restore, FAILURES);
         cluster.delete(restore);
         cluster.delete(secret);
         JsonNode status = outcome.path("status");

@@ -179,7 +179,7 @@ public final class UpCommand extends CliCommand {
                             () -> client.changeS3Domains(domains, READY_TIMEOUT));
         }
         if (volume != null) {
-            session.client().volumes().create(volume);
+            localClient().volumes().create(volume);
         }
         return cluster;
     }

@@ -34,14 +34,13 @@ class ProgressLineTest {
     private final Session pipe = TestSession.writingTo(output, false);
     private long seconds;
 
-    private static String message(long doneBytes, long rate) {
-        return "copying to s3://b: "
-                + JobText.progress(JobStatus.newBuilder()
-                        .setDoneBytes(doneBytes)
-                        .setLeftBytes(4 * GIB - doneBytes)
-                        .setBytesPerSecond(rate)
-                        .setSecondsLeft((4 * GIB - doneBytes) / rate)
-                        .build());
+    private static String figures(long doneBytes, long rate) {
+        return JobText.progress(JobStatus.newBuilder()
+                .setDoneBytes(doneBytes)
+                .setLeftBytes(4 * GIB - doneBytes)
+                .setBytesPerSecond(rate)
+                .setSecondsLeft((4 * GIB - doneBytes) / rate)
+                .build());
     }
 
     private static ObjectNode job(long doneBytes, long rate) {
@@ -56,11 +55,11 @@ class ProgressLineTest {
     @Test
     void terminalGetsALineForEachStepAndRedrawsTheFigures() {
         try (ProgressLine line = new ProgressLine(TestSession.writingTo(output, true))) {
-            line.show(message(GIB, 30 << 20));
-            line.show(message(GIB, 30 << 20));
-            line.show(message(2 * GIB, 50 << 20));
-            line.show("waiting\u001b[2J");
-            line.show(message(3 * GIB, 50 << 20));
+            line.show("copying to s3://b", figures(GIB, 30 << 20));
+            line.show("copying to s3://b", figures(GIB, 30 << 20));
+            line.show("copying to s3://b", figures(2 * GIB, 50 << 20));
+            line.show("waiting\u001b[2J", "");
+            line.show("copying to s3://b", figures(3 * GIB, 50 << 20));
         }
         assertThat(output.toString(UTF_8).replace("\r\033[K", "<")).isEqualTo("""
                 copying to s3://b
@@ -73,7 +72,7 @@ class ProgressLineTest {
     void pipeGetsALineEvery30SecondsAlsoWhenUnitsChange() {
         try (ProgressLine line = new ProgressLine(pipe, () -> TimeUnit.SECONDS.toNanos(seconds))) {
             for (; seconds < 100; seconds += 2) {
-                line.show(message(seconds * GIB / 25, seconds % 4 == 0 ? 900 : 50 << 20));
+                line.show("copying to s3://b", figures(seconds * GIB / 25, seconds % 4 == 0 ? 900 : 50 << 20));
             }
         }
         assertThat(output.toString(UTF_8).lines())
@@ -86,15 +85,40 @@ class ProgressLineTest {
         assertThat(TimeLeft.seconds(0, Duration.ofHours(1), 1)).isEmpty();
         assertThat(TimeLeft.seconds(0.25, Duration.ofMillis(500), 0.75)).isEmpty();
         try (ProgressLine line = new ProgressLine(TestSession.writingTo(output, true))) {
-            line.show(TimeLeft.describe("reading", 0, null));
-            line.show(TimeLeft.describe(
+            line.show("reading", TimeLeft.figures(0, null));
+            line.show(
                     "reading",
-                    25,
-                    TimeLeft.seconds(0.25, Duration.ofHours(1), 0.75).orElseThrow()));
-            line.show(TimeLeft.describe("searching", null, null));
+                    TimeLeft.figures(
+                            25,
+                            TimeLeft.seconds(0.25, Duration.ofHours(1), 0.75).orElseThrow()));
+            line.show("searching", TimeLeft.figures(null, null));
         }
         assertThat(output.toString(UTF_8).replace("\r\033[K", "<"))
                 .isEqualTo("reading\n<  0%<  25%, 3 h left<searching\n");
+    }
+
+    @Test
+    void copyShowsTheFiguresOfItsOwnJobAndOtherwiseItsCondition() {
+        ObjectNode backup = RestorePlan.resource("Backup", "b");
+        ObjectNode ready = backup.putObject("status")
+                .putArray("conditions")
+                .addObject()
+                .put("type", "Ready")
+                .put("message", "queued: 1 B");
+        ObjectNode job = job(GIB, 0).put("kind", "backup").put("volume", "photos");
+        ObjectNode owner = job.putObject("owner").put("kind", "Backup").put("name", "other");
+        Session terminal = TestSession.writingTo(output, true);
+        try (ProgressLine line = new ProgressLine(terminal)) {
+            CopyWait wait = new CopyWait(terminal, line);
+            wait.show(backup, ListedJob.allOf(list(job)));
+            owner.put("name", "b");
+            wait.show(backup, ListedJob.allOf(list(job)));
+            wait.show(backup, List.of());
+            ready.put("message", "no mover");
+            wait.show(backup, List.of());
+        }
+        assertThat(output.toString(UTF_8).replace("\r\033[K", "<"))
+                .isEqualTo("queued: 1 B\nbackup of photos\n<  1.0 GiB<no mover\n");
     }
 
     @Test
@@ -111,7 +135,6 @@ class ProgressLineTest {
 
     @Test
     void changingRateIsNoProgress() {
-        assertStalls(poll -> state(false, message(GIB, poll << 20), null));
         assertStalls(poll -> state(false, "rewriting", job(GIB, poll << 20)));
     }
 
