@@ -94,16 +94,26 @@ public final class Session {
         return interruption;
     }
 
-    /** Refuses --api, unless it names the local cluster. */
+    /** Refuses an --api that does not name the local cluster. MOORAGE_API only causes a warning, because scripts set it for other commands. */
     void checkIsLocal(String command) throws IOException {
-        if (api != null
-                && !api.isEmpty()
-                && LocalCluster.find(dataDirectory())
-                        .filter(local ->
-                                local.apiUrl().equals(Endpoint.of(api).url().replace("//localhost:", "//127.0.0.1:")))
-                        .isEmpty()) {
+        if (remoteApi().isEmpty()) {
+            return;
+        }
+        String named = remoteApi()
+                .get()
+                .replaceFirst("^(?!.*://)", "http://")
+                .replaceFirst("/+$", "")
+                .replace("//localhost:", "//127.0.0.1:");
+        Optional<LocalCluster> local = LocalCluster.find(dataDirectory());
+        if (local.isPresent() && local.get().apiUrl().equals(named)) {
+            return;
+        }
+        if (api != null) {
             throw Failure.usage("`" + command + "` works on the cluster in a directory of this machine, not on " + api
                     + "; omit --api");
+        }
+        if (local.isPresent()) {
+            warn("`" + command + "` works on the cluster in " + dataDirectory() + ", and does not use MOORAGE_API");
         }
     }
 

@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.rest.AccessKey;
+import io.moorage.testkit.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -252,6 +254,13 @@ class OptionPairsTest {
                 assertThat(said.toString(UTF_8)).contains("more than once");
             }
         }
+    }
+
+    @Test
+    void localCommandSaysThatItDoesNotUseTheVariable() throws IOException {
+        LocalCluster.create(directory, 1, 0, FreePorts.cluster(), 128);
+        assertThat(send("node stop absent --timeout=0")).isEmpty();
+        assertThat(said.toString(UTF_8)).contains("does not use MOORAGE_API");
     }
 
     @Test

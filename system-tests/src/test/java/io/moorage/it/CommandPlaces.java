@@ -47,7 +47,10 @@ final class CommandPlaces implements AutoCloseable {
     }
 
     Said run(List<String> words) {
-        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        return run(words, new ByteArrayOutputStream());
+    }
+
+    Said run(List<String> words, ByteArrayOutputStream text) {
         PrintStream both = new PrintStream(text, true, UTF_8);
         Console console = new Console(new ByteArrayInputStream(new byte[1]), both, both, false);
         return new Said(

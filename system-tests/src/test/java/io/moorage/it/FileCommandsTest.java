@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.moorage.cli.MoorageCommand;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -21,6 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -254,7 +256,8 @@ class FileCommandsTest {
         expect(0, "put L/f V/f");
         assertThat(expect(0, "get --skip-existing V/f L/f")).contains("1 was there already");
         expect(2, "put --skip-existing - V/f");
-        expect(2, "rm -f V/d");
+        assertThat(expect(0, "rm -f V/d V/f")).contains("is a directory and stays");
+        assertThat(state()).containsKey("V/d/a").doesNotContainKey("V/f");
         assertThat(expect(0, "sync --dry-run --delete L/e V/d"))
                 .contains("would write " + at("V/d/a"), "would delete " + at("V/d/b.tmp"));
         expect(0, "kv put V/n @" + at("L/f"));
@@ -269,6 +272,78 @@ class FileCommandsTest {
         expect(3, "sync --delete W/n/ V/d");
         Files.delete(link);
         assertThat(state()).containsEntry("V/d/a", "3").containsKey("V/d/b.tmp");
+    }
+
+    @Test
+    void clashCostsNoOtherFileIfItsSourceCannotFollow() throws IOException {
+        places.write(at("L/n/a/line\nbreak"), "5");
+        Map<String, String> before = state();
+        expect(2, "sync --dry-run --delete L/n V/d");
+        assertThat(expect(2, "sync --delete L/n V/d")).contains("nothing was deleted");
+        assertThat(state()).isEqualTo(before);
+    }
+
+    @Test
+    void syncEmptiesNoVolumeAndSparesTheDataDirectory() throws IOException {
+        places.write(at("L/n/lost+found/"), "");
+        Map<String, String> before = state();
+        assertThat(expect(2, "sync --delete L/n commands-w:")).contains("`moorage rm -rf commands-w:`");
+        for (String target : List.of("L/", "L/n", "L/n/lost+found", "L/n/new/deep")) {
+            assertThat(expect(2, "sync --data L/n V/d " + target)).contains("own directory");
+        }
+        assertThat(state()).isEqualTo(before);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"d", "d/", "/d", "d/*", "d/{a,b.tmp}"})
+    void excludeSeesTheNamesOfArguments(String pattern) throws IOException {
+        Set<String> before = files(state()).keySet();
+        for (String line : List.of("put L/d L/e V/n/", "get V/d L/n", "cp V/d W/n", "rm V/d V/e")) {
+            expect(0, line + " -r --exclude " + pattern);
+        }
+        assertThat(Sets.symmetricDifference(before, files(state()).keySet())).containsOnly("V/n/e/a", "V/e/a");
+    }
+
+    @Test
+    void copyWithoutForceKeepsAFileThatAppearsMeanwhile() throws IOException {
+        S3Fixture.volume("commands-race");
+        expect(0, "volume set commands-race --mountable");
+        Files.createSymbolicLink(Path.of(at("L/e/link")), Path.of("a"));
+        expect(0, "sync L/e commands-race:e");
+        // The warning about the link comes after the check of the target, and before the first write.
+        ByteArrayOutputStream rival = new ByteArrayOutputStream() {
+            @Override
+            public synchronized void write(byte[] bytes, int offset, int length) {
+                if (size() == 0) {
+                    expect(0, "put L/f W/n/a");
+                }
+                super.write(bytes, offset, length);
+            }
+        };
+        CommandPlaces.Said said = places.run(List.of("cp", "-r", "commands-race:e", at("W/n")), rival);
+        assertThat(said.exitCode()).as(said.text()).isEqualTo(4);
+        assertThat(state()).containsEntry("W/n/a", "4");
+        assertThat(expect(2, "mv V/f W/f")).contains("Content-Encoding");
+    }
+
+    @Test
+    void syncDeletesNothingInAnotherFileSystem() throws Exception {
+        String disk = at("L/e/disk/");
+        places.write(disk, "");
+        Assumptions.assumeTrue(
+                new ProcessBuilder("mount", "-t", "tmpfs", "moorage-test", disk)
+                                .start()
+                                .waitFor()
+                        == 0,
+                "cannot mount a tmpfs");
+        try {
+            places.write(disk + "only", "5");
+            assertThat(expect(2, "sync --delete V/d L/e")).contains("another file system");
+            expect(0, "sync --delete --exclude /disk V/d L/e");
+            assertThat(state()).containsKeys("L/e/disk/only", "L/e/b.tmp");
+        } finally {
+            new ProcessBuilder("umount", disk).start().waitFor();
+        }
     }
 
     @Test
@@ -291,12 +366,19 @@ class FileCommandsTest {
     void sharedLinkDownloadsTheFileWithoutCredentials() throws IOException {
         String file = at("V/a b+ü%?.txt");
         places.write(file, "shared");
-        String link = places.expect(0, "share", file, "--expires", "2h")
+        String link = places.expect(
+                        0,
+                        "share",
+                        file,
+                        "--expires",
+                        "2h",
+                        "--api",
+                        S3Fixture.api().toString().replace("//", "//user:secret@"))
                 .lines()
                 .filter(line -> line.startsWith("http"))
                 .findFirst()
                 .orElseThrow();
-        assertThat(link).contains("X-Amz-Expires=7200&");
+        assertThat(link).contains("X-Amz-Expires=7200&").doesNotContain("secret@");
         try (InputStream in = URI.create(link).toURL().openStream()) {
             assertThat(in).hasContent("shared");
         }

@@ -119,7 +119,8 @@ class SyncProperties {
         }
         if (random.nextBoolean()) {
             interrupt(line);
-            checkPartial(files(before), files(places.read(target)), files(expected), before.keySet());
+            checkPartial(
+                    files(before), files(places.read(target)), files(expected), before.keySet(), expected.keySet());
         }
         String said = places.expect(0, line.toArray(String[]::new));
         Map<String, String> after = places.read(target);
@@ -147,18 +148,23 @@ class SyncProperties {
         return Stream.concat(line.stream(), Stream.of(more)).toList();
     }
 
-    /** Each file is old or new. If any file is deleted, all have arrived, except those that waited for a name. */
+    /** Each file is old or new. A clash is deleted after all files have arrived that need not wait for it, and the rest last. */
     private static void checkPartial(
             Map<String, String> before,
             Map<String, String> now,
             Map<String, String> expected,
-            Set<String> formerPaths) {
+            Set<String> formerPaths,
+            Set<String> expectedPaths) {
         now.forEach((path, content) -> assertThat(content).as(path).isIn(before.get(path), expected.get(path)));
         boolean hasDeleted = !now.keySet().containsAll(before.keySet());
+        boolean hasDeletedSurplus = before.keySet().stream()
+                .anyMatch(path -> !now.containsKey(path)
+                        && !expectedPaths.contains(path + "/")
+                        && expected.keySet().stream().noneMatch(file -> path.startsWith(file + "/")));
         expected.forEach((path, content) -> {
             boolean waits = formerPaths.contains(path + "/")
                     || before.keySet().stream().anyMatch(file -> path.startsWith(file + "/"));
-            if (hasDeleted && !waits) {
+            if (hasDeletedSurplus || (hasDeleted && !waits)) {
                 assertThat(now).containsEntry(path, content);
             } else if (before.containsKey(path)) {
                 assertThat(now).containsKey(path);

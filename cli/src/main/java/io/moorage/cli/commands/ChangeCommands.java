@@ -95,7 +95,11 @@ public final class ChangeCommands {
 
         private void explainMissing(RemoteFiles remote, RemotePath path) {
             if (!recursive && TargetChecks.holds(() -> remote.isDirectory(path))) {
-                throw isDirectory(path);
+                if (!force) {
+                    throw isDirectory(path);
+                }
+                // No file has this name, and scripts rely on -f to ignore that.
+                session.warn(path + " is a directory and stays; add -r to remove it with everything in it");
             }
             if (!force) {
                 throw RemoteFiles.notFound(path);
@@ -116,7 +120,11 @@ public final class ChangeCommands {
                             && !isExcluded(path, paths, choices)) {
                         removeFile(run, path);
                     }
-                    if (recursive && path.mayBeDirectory()) {
+                    if (choices.excludes().within(path).covers("")) {
+                        if (new RemoteFiles(run.api()).isDirectory(path)) {
+                            run.addExcluded(path);
+                        }
+                    } else if (recursive && path.mayBeDirectory()) {
                         TreeRemoval.remove(
                                 run, new VolumeSide(run, path), below -> isExcluded(path.child(below), paths, choices));
                     }
@@ -136,6 +144,7 @@ public final class ChangeCommands {
                     .anyMatch(top -> top.volume().equals(entry.volume())
                             && entry.key().startsWith(top.key())
                             && choices.excludes()
+                                    .within(top)
                                     .covers(entry.key().substring(top.key().length())));
         }
 
@@ -182,8 +191,9 @@ public final class ChangeCommands {
             RemotePath source = RemotePath.parse(from);
             RemotePath target = RemotePath.parse(to);
             if (!source.volume().equals(target.volume())) {
-                throw Failure.usage("source and target are in different volumes; use `moorage cp -r " + source + " "
-                        + target + "` and then `moorage rm`");
+                throw Failure.usage(
+                        "source and target are in different volumes; use `moorage cp -r " + source + " " + target
+                                + "` and then `moorage rm`. That copy lacks earlier versions, S3 tags, and S3 headers such as Content-Encoding; an S3 client can copy tags and headers");
             }
             MoorageApi api = session.client();
             Ends ends = resolve(api, source, target, true);
@@ -196,7 +206,7 @@ public final class ChangeCommands {
             description = {
                 "Copies a file, or a directory with -r, inside a volume or to another one.",
                 "",
-                "Inside a volume, the copy is one atomic step, and takes no space for the content. To another volume, or with --exclude, each file is a step of its own."
+                "Inside a volume, the copy is one atomic step, and takes no space for the content. To another volume, or with --exclude, each file is a step of its own, and may lose S3 tags and S3 headers such as Content-Encoding."
             })
     public static final class Cp extends Operation {
         @Option(
@@ -230,6 +240,10 @@ public final class ChangeCommands {
         }
 
         private void copyTree(TransferRun run, Ends ends, boolean isAtomic) throws IOException {
+            if (run.choices().excludes().within(ends.source).covers("")) {
+                run.addExcluded(ends.source);
+                return;
+            }
             TargetChecks.checkApart(ends.source, ends.target);
             if ((isAtomic || !force) && new TargetChecks(run.api(), run::warn).isInUse(ends.target)) {
                 throw Failure.of(
@@ -237,8 +251,7 @@ public final class ChangeCommands {
                         ends.target
                                 + " exists and is not empty; choose another name, or update it with `moorage sync`");
             }
-            new TreeSync(run, new VolumeSide(run, ends.source), new VolumeSide(run, ends.target))
-                    .run(false, Optional.empty());
+            TreeSync.ofCopy(run, ends.source, ends.target, force).run(false, Optional.empty());
         }
 
         private void copyFile(TransferRun run, Ends ends) {

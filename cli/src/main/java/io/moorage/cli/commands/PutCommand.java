@@ -85,9 +85,10 @@ public final class PutCommand extends CliCommand {
                     new OwnershipUpload(run.api(), run.transfers(), target.volume(), choices.carriesOwners());
             FileUpload upload =
                     new FileUpload(run.api(), run.progress(), choices.verifies(), options.skipExisting, owners);
+            collected.excluded().forEach(run::addExcluded);
             FileInfo entry = null;
             for (UploadSources.Placed each : placed) {
-                entry = put(run, upload, each.source(), each.target()).orElse(null);
+                entry = put(run, upload, each).orElse(null);
             }
             return run.finish(Collections.singletonMap("entry", several ? null : entry));
         }
@@ -154,10 +155,11 @@ public final class PutCommand extends CliCommand {
     }
 
     /** @return the stored entry, if the source is a single file that was not skipped */
-    private Optional<FileInfo> put(TransferRun run, FileUpload upload, Path source, RemotePath target)
-            throws IOException {
+    private Optional<FileInfo> put(TransferRun run, FileUpload upload, UploadSources.Placed placed) throws IOException {
+        Path source = placed.source();
+        RemotePath target = placed.target();
         if (target.isDirectory()) {
-            new TreeUpload(run, upload, source, target).put(followLinks);
+            new TreeUpload(run, upload, source, target, placed.excludes()).put(followLinks);
             return Optional.empty();
         }
         if (run.choices().isDryRun()) {

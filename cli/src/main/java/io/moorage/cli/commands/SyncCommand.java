@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
@@ -111,15 +112,27 @@ public final class SyncCommand extends CliCommand {
 
     private SyncSide localTarget(TransferRun run) throws IOException {
         Path path = directory(target);
-        if (delete && Files.exists(path) && Files.exists(session.dataDirectory())) {
-            Path top = path.toRealPath();
+        if (Files.exists(session.dataDirectory())) {
+            Path top = realPath(path.toAbsolutePath());
             Path data = session.dataDirectory().toRealPath();
+            if (top.startsWith(data)) {
+                throw Failure.usage(path + " is in Moorage's own directory " + data + "; choose another target");
+            }
             if (data.startsWith(top) && !run.choices().excludes().covers(top.relativize(data) + "/")) {
-                throw Failure.usage("--delete would delete Moorage's own directory " + data
-                        + "; exclude it, or choose another target");
+                throw Failure.usage(
+                        path + " contains Moorage's own directory " + data + "; exclude it, or choose another target");
             }
         }
         return new LocalSide(run, path, false);
+    }
+
+    /** Resolves the links of an absolute path whose last parts may not exist. */
+    private static Path realPath(Path path) throws IOException {
+        return Files.exists(path)
+                ? path.toRealPath()
+                : realPath(Objects.requireNonNull(path.getParent()))
+                        .resolve(path.getFileName())
+                        .normalize();
     }
 
     private Optional<Path> cache() {

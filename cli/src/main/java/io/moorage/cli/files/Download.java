@@ -61,13 +61,18 @@ public final class Download {
             throws IOException {
         Transfers transfers = run.transfers();
         int topLength = source.directory().key().length();
-        Excludes excludes = run.choices().excludes();
+        Excludes excludes = run.choices().excludes().within(source);
+        if (excludes.covers("")) {
+            run.addExcluded(source);
+            return;
+        }
         if (run.choices().isDryRun()) {
-            remote.forEach(
-                    source,
-                    true,
-                    json -> plan(
-                            RemoteFiles.Entry.of(json), json.key().substring(topLength), target, run, skipExisting));
+            remote.forEach(source, true, json -> {
+                String path = json.key().substring(topLength);
+                if (!excludes.covers(path)) {
+                    plan(RemoteFiles.Entry.of(json), path, target, run, skipExisting);
+                }
+            });
             return;
         }
         // Files that exist will probably be skipped, so their contents are not asked for. The last file of a page
@@ -97,7 +102,7 @@ public final class Download {
 
     private void plan(RemoteFiles.Entry entry, String path, Path top, TransferRun run, boolean skipExisting)
             throws IOException {
-        if (path.isEmpty() || entry.isFifoOrSocket() || run.choices().excludes().covers(path)) {
+        if (path.isEmpty() || entry.isFifoOrSocket()) {
             return;
         }
         if (!Stream.of(path.split("/")).allMatch(name -> LocalTree.isFileName(name, top))) {

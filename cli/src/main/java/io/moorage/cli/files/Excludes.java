@@ -1,6 +1,7 @@
 package io.moorage.cli.files;
 
 import io.moorage.cli.Failure;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -12,11 +13,33 @@ import org.jspecify.annotations.NullMarked;
 public final class Excludes {
     private static final Pattern TOKEN = Pattern.compile("(?<![^/])\\*\\*/|\\*+|\\\\.|\\[[^]]+]|.", Pattern.DOTALL);
 
+    private static final int MAX_ALTERNATIVES = 1000;
+
     private final List<Pattern> patterns;
+    /** The name of the top directory with its "/", or empty if patterns do not see it. */
+    private final String top;
 
     /** Throws a {@link Failure} if a pattern is malformed. */
     public Excludes(List<String> globs) {
-        patterns = globs.stream().map(Excludes::compile).toList();
+        this(
+                globs.stream()
+                        .flatMap(glob -> expand(glob).stream().map(each -> compile(each, glob)))
+                        .toList(),
+                "");
+    }
+
+    private Excludes(List<Pattern> patterns, String top) {
+        this.patterns = patterns;
+        this.top = top;
+    }
+
+    /** Returns the patterns for a directory that is an argument. They also match paths that begin with its name. */
+    public Excludes within(String name) {
+        return new Excludes(patterns, name + "/");
+    }
+
+    public Excludes within(RemotePath directory) {
+        return directory.isVolume() ? this : within(directory.name());
     }
 
     public boolean isEmpty() {
@@ -25,6 +48,10 @@ public final class Excludes {
 
     /** Whether a path, or a directory above it, is excluded. The path is relative to the top, and a directory's ends in "/". */
     public boolean covers(String path) {
+        return matches(path) || (!top.isEmpty() && matches(top + path));
+    }
+
+    private boolean matches(String path) {
         for (Pattern pattern : patterns) {
             if (!path.isEmpty() && pattern.matcher(path).find()) {
                 return true;
@@ -33,25 +60,65 @@ public final class Excludes {
         return false;
     }
 
-    private static Pattern compile(String glob) {
-        String body = glob.replaceFirst("^\\.?/", "");
+    /** Expands braces as a shell does, so that each alternative can begin or end with "/". */
+    private static List<String> expand(String glob) {
+        List<String> all = new ArrayList<>(List.of(glob));
+        for (int done = 0; done < all.size(); ) {
+            List<String> alternatives = expandInnermost(all.get(done));
+            if (alternatives.size() < 2) {
+                done++;
+            } else {
+                all.remove(done);
+                all.addAll(alternatives);
+            }
+            if (all.size() > MAX_ALTERNATIVES) {
+                throw Failure.usage("--exclude is '" + glob + "', which has over " + MAX_ALTERNATIVES
+                        + " alternatives; use * or [a-z]");
+            }
+        }
+        return all;
+    }
+
+    private static List<String> expandInnermost(String glob) {
+        List<String> parts = new ArrayList<>();
+        int open = -1;
+        int start = 0;
+        for (Matcher tokens = TOKEN.matcher(glob); tokens.find(); ) {
+            String token = tokens.group();
+            if (token.equals("{")) {
+                parts.clear();
+                open = tokens.start();
+                start = tokens.end();
+            } else if (open >= 0 && (token.equals(",") || token.equals("}"))) {
+                parts.add(glob.substring(0, open) + glob.substring(start, tokens.start()));
+                start = tokens.end();
+                if (token.equals("}")) {
+                    String rest = glob.substring(start);
+                    return parts.stream().map(part -> part + rest).toList();
+                }
+            }
+        }
+        return List.of();
+    }
+
+    private static Pattern compile(String alternative, String glob) {
+        String body = alternative.replaceFirst("^\\.?/", "");
         if (body.isEmpty()) {
             throw malformed(glob);
         }
-        StringBuilder regex = new StringBuilder(body.equals(glob) ? "(?<![^/])" : "^");
-        int depth = 0;
+        StringBuilder regex = new StringBuilder(body.equals(alternative) ? "(?<![^/])" : "^");
         for (Matcher tokens = TOKEN.matcher(body); tokens.find(); ) {
             String token = tokens.group();
-            depth += token.equals("{") ? 1 : token.equals("}") ? -1 : 0;
+            if (token.matches("\\[.*([:=.])\\w+\\1]")) {
+                throw Failure.usage("--exclude is '" + glob
+                        + "', but named classes are not supported; write a range such as [0-9]");
+            }
             regex.append(
                     switch (token) {
                         case "**/" -> "(?:.*/)?";
                         case "*" -> "[^/]*";
                         case "?" -> "[^/]";
-                        case "{" -> "(?:";
-                        case "}" -> ")";
-                        case "," -> depth > 0 ? "|" : ",";
-                        case "[", "\\" -> throw malformed(glob);
+                        case "{", "}", "[", "\\" -> throw malformed(glob);
                         default -> translate(token);
                     });
         }
@@ -74,6 +141,6 @@ public final class Excludes {
 
     private static Failure malformed(String glob) {
         return Failure.usage("--exclude is '" + glob
-                + "'; write a name or a path such as '*.tmp' or /cache/, and close each [ and {");
+                + "'; write a name or a path such as '*.tmp', '*.{o,so}' or /cache/, and close each [ and {");
     }
 }

@@ -148,6 +148,19 @@ public final class LocalSide implements SyncSide {
     }
 
     @Override
+    public void checkReadable(TreeItem item) throws IOException {
+        sha256(item);
+    }
+
+    /** Refuses a directory on another device than the top. Files are not compared, because overlayfs gives them other devices. */
+    void checkNotMounted(String directory) throws IOException {
+        if (!Objects.equals(Files.getAttribute(top, "unix:dev"), Files.getAttribute(resolve(directory), "unix:dev"))) {
+            throw Failure.usage("--delete would reach into another file system at " + show(directory)
+                    + ", so nothing was changed; exclude that directory, and sync it separately");
+        }
+    }
+
+    @Override
     public Optional<Ownership> ownership(TreeItem item) throws IOException {
         return owners.read(resolve(item.path()), item.type() == ItemType.LINK);
     }

@@ -50,15 +50,18 @@ final class SyncPlan implements Closeable {
 
     private final TransferRun run;
     private final ItemComparison comparison;
+    private final Excludes excludes;
     private final boolean deletes;
     private final Deque<LoneFile> loneFiles = new ArrayDeque<>();
     /** The directories above the present path that are not in {@link #touched}, the deepest first. */
     private final Deque<TreeItem> untouched = new ArrayDeque<>();
 
+    private boolean sourceHasFiles;
     private long paths;
     private long changes;
 
-    SyncPlan(TransferRun run, ItemComparison comparison, boolean deletes) {
+    SyncPlan(TransferRun run, ItemComparison comparison, Excludes excludes, boolean deletes) {
+        this.excludes = excludes;
         this.run = run;
         this.comparison = comparison;
         this.deletes = deletes;
@@ -81,6 +84,15 @@ final class SyncPlan implements Closeable {
             String path = nextPath(order <= 0 ? sources : targets);
             visit(path, order <= 0 ? sources.next() : null, order >= 0 ? targets.next() : null);
         }
+        if (!sourceHasFiles
+                && surplus.hasFiles()
+                && isWholeVolume(comparison.target())
+                && run.transfers().exitCode() == ExitCode.DONE) {
+            throw Failure.usage(comparison.source().show("")
+                    + " has no files to copy, so --delete would empty the whole volume. Nothing was changed; check that the source is mounted. To empty the volume, "
+                    + (excludes.isEmpty() ? "run `" : "add your --exclude options to `") + run.moorage() + " rm -rf "
+                    + comparison.target().show("") + "`");
+        }
     }
 
     private static String nextPath(PeekingIterator<TreeItem> items) {
@@ -98,14 +110,18 @@ final class SyncPlan implements Closeable {
         if (path.isEmpty() && (from == null || isWholeVolume(comparison.target()))) {
             return;
         }
-        if (run.choices().excludes().covers(path)
-                || fileAbove(path, Found.LEFT_OUT).isPresent()) {
+        if (excludes.covers(path) || fileAbove(path, Found.LEFT_OUT).isPresent()) {
             if (to != null) {
                 fileAbove(path, Found.IN_SOURCE)
                         .ifPresent(file -> refuseClash(file, "rename it, or exclude it as a whole"));
                 surplus.keep(path);
             }
-        } else if (from != null) {
+            return;
+        }
+        if (deletes && to != null && !to.hasContent() && comparison.target() instanceof LocalSide local) {
+            local.checkNotMounted(path);
+        }
+        if (from != null) {
             surplus.keep(path);
             visitSource(from, to);
         } else if (to != null) {
@@ -129,6 +145,7 @@ final class SyncPlan implements Closeable {
             loneFiles.push(new LoneFile(from.path(), Found.LEFT_OUT));
             return;
         }
+        sourceHasFiles |= from.hasContent();
         if (to == null) {
             addLone(from, Found.IN_SOURCE, Found.IN_TARGET);
         }

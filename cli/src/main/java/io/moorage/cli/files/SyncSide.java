@@ -62,6 +62,9 @@ public sealed interface SyncSide permits LocalSide, VolumeSide {
 
     byte[] sha256(TreeItem item) throws IOException;
 
+    /** Reads the whole content of a file or link, and throws if that fails. */
+    void checkReadable(TreeItem item) throws IOException;
+
     Optional<Ownership> ownership(TreeItem item) throws IOException;
 
     /** Deletes a file that is still as it was listed, or an empty directory. Returns false if the item has changed. */

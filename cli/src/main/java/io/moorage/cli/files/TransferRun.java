@@ -66,6 +66,16 @@ public final class TransferRun implements AutoCloseable {
         progress.printBetween(() -> session.warn(line));
     }
 
+    /** Reports an argument that --exclude matches, because the pattern may have been meant for its contents only. */
+    public void addExcluded(Object argument) {
+        transfers.addLeftOut(argument.toString(), "matches --exclude");
+    }
+
+    /** Returns the start of a command in a message. */
+    String moorage() {
+        return session.moorage();
+    }
+
     /** Reports a change that a dry run does not make. The action is a verb, such as "delete". */
     public void addPlanned(String action, Object path) {
         plannedCount++;

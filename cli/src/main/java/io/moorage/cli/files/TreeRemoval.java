@@ -39,7 +39,7 @@ public final class TreeRemoval implements Closeable {
                     removal.add(item);
                 }
             }
-            removal.deleteAll();
+            removal.deleteIf(path -> true);
         }
     }
 
@@ -68,18 +68,26 @@ public final class TreeRemoval implements Closeable {
         return files.size() + directories.size() + open.size();
     }
 
-    void deleteAll() throws IOException {
+    boolean hasFiles() {
+        return files.size() > 0;
+    }
+
+    /** Deletes the items whose paths are selected. */
+    void deleteIf(Predicate<String> isSelected) throws IOException {
         while (!open.isEmpty()) {
             directories.add(open.pop());
         }
         Transfers transfers = run.transfers();
-        files.forEach(item -> delete(item, transfers::submit));
+        files.forEach(item -> delete(item, isSelected, transfers::submit));
         transfers.awaitAll();
-        directories.forEach(item -> delete(item, transfers::run));
+        directories.forEach(item -> delete(item, isSelected, transfers::run));
         transfers.checkNotEnded();
     }
 
-    private void delete(TreeItem item, BiConsumer<String, Transfers.Task> executor) {
+    private void delete(TreeItem item, Predicate<String> isSelected, BiConsumer<String, Transfers.Task> executor) {
+        if (!isSelected.test(item.path())) {
+            return;
+        }
         run.transfers().checkNotEnded();
         String shown = side.show(item.path());
         if (run.choices().isDryRun()) {

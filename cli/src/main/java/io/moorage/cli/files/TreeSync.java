@@ -18,12 +18,13 @@ import java.util.Collections;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Makes a tree equal to another one. At least one of them is in a volume. The phases are: make a {@link SyncPlan}, copy, delete unless
- * anything has failed, and copy the items whose names the deletions have freed. Each write is atomic, so a sync can end anywhere.
+ * Makes a tree equal to another one. At least one of them is in a volume. The phases are: make a {@link SyncPlan}, copy, replace the
+ * clashes, and delete the rest. No phase deletes after a failure. Each write is atomic, so a sync can end anywhere.
  */
 @NullMarked
 public final class TreeSync {
@@ -31,8 +32,26 @@ public final class TreeSync {
     private final Transfers transfers;
     private final SyncSide source;
     private final SyncSide target;
+    private final Excludes excludes;
+    private final boolean replaces;
 
     public TreeSync(TransferRun run, SyncSide source, SyncSide target) {
+        this(run, source, target, run.choices().excludes(), true);
+    }
+
+    /** Returns the sync of {@code cp -r}. Unless it {@code replaces}, a file fails if its target exists by the time of the write. */
+    public static TreeSync ofCopy(TransferRun run, RemotePath source, RemotePath target, boolean replaces) {
+        return new TreeSync(
+                run,
+                new VolumeSide(run, source),
+                new VolumeSide(run, target),
+                run.choices().excludes().within(source),
+                replaces);
+    }
+
+    private TreeSync(TransferRun run, SyncSide source, SyncSide target, Excludes excludes, boolean replaces) {
+        this.excludes = excludes;
+        this.replaces = replaces;
         this.run = run;
         this.transfers = run.transfers();
         this.source = source;
@@ -43,11 +62,14 @@ public final class TreeSync {
     public void run(boolean deletes, Optional<Path> cache) throws IOException {
         EqualPairs pairs = new EqualPairs(
                 cache, String.join("\n", run.api().http().url(), source.show(""), target.show("")), Instant.now());
-        try (SyncPlan plan = new SyncPlan(run, new ItemComparison(source, target, run.choices(), pairs), deletes)) {
+        try (SyncPlan plan =
+                new SyncPlan(run, new ItemComparison(source, target, run.choices(), pairs), excludes, deletes)) {
             plan.make();
             if (run.choices().isDryRun()) {
                 plan.steps.forEach(this::print);
-                delete(plan);
+                if (mayDelete(plan)) {
+                    plan.surplus.deleteIf(path -> true);
+                }
             } else {
                 carryOut(plan);
                 save(pairs);
@@ -57,9 +79,17 @@ public final class TreeSync {
 
     private void print(SyncStep step) {
         if (step.lack() != Lack.NOTHING) {
-            run.addPlanned(
-                    step.lack() == Lack.ALL ? "write" : "update",
-                    target.show(step.item().path()));
+            String path = step.item().path();
+            transfers.run(source.show(path), () -> {
+                checkName(step.item());
+                run.addPlanned(step.lack() == Lack.ALL ? "write" : "update", target.show(path));
+            });
+        }
+    }
+
+    private void checkName(TreeItem item) {
+        if (target instanceof VolumeSide volume) {
+            TargetChecks.checkName(volume.resolve(item.path()));
         }
     }
 
@@ -84,13 +114,11 @@ public final class TreeSync {
         } else if (target instanceof LocalSide local) {
             Files.createDirectories(local.resolve(""));
         }
-        boolean hasDeleted = delete(plan);
-        // This pass also gives local directories their times back.
-        if (hasDeleted && (!plan.clashes.isEmpty() || target instanceof LocalSide)) {
-            copy(
-                    false,
-                    writer -> plan.steps.forEach(step -> writer.accept(
-                            plan.isBlocked(step.item().path()) ? step : new SyncStep(step.item(), Lack.NOTHING))));
+        if (!plan.clashes.isEmpty() && !hasFailed()) {
+            checkBlocked(plan);
+        }
+        if (mayDelete(plan)) {
+            replaceClashesAndDelete(plan);
         }
         if (plan.touched.size() > 0 && !hasFailed() && target instanceof VolumeSide && target.isFileSystem()) {
             copy(false, writer -> plan.touched.forEach(directory -> writer.accept(new SyncStep(directory, Lack.ALL))));
@@ -101,17 +129,52 @@ public final class TreeSync {
         return transfers.exitCode() != ExitCode.DONE;
     }
 
-    /** Returns whether it has tried to delete anything. */
-    private boolean delete(SyncPlan plan) throws IOException {
+    /** Reads the sources that wait for a name, so that nothing is deleted for a file that cannot follow. */
+    private void checkBlocked(SyncPlan plan) throws IOException {
+        plan.steps.forEach(step -> {
+            TreeItem item = step.item();
+            if (item.hasContent() && plan.isBlocked(item.path())) {
+                transfers.submit(source.show(item.path()), () -> {
+                    checkName(item);
+                    source.checkReadable(item);
+                });
+            }
+        });
+        transfers.awaitAll();
+    }
+
+    private void replaceClashesAndDelete(SyncPlan plan) throws IOException {
+        if (!plan.clashes.isEmpty()) {
+            plan.surplus.deleteIf(plan::isBlocked);
+            copyOnly(plan, plan::isBlocked);
+        }
+        if (mayDelete(plan)) {
+            plan.surplus.deleteIf(path -> !plan.isBlocked(path));
+            if (target instanceof LocalSide) {
+                // This pass gives the directories their times back.
+                copyOnly(plan, path -> false);
+            }
+        }
+    }
+
+    private void copyOnly(SyncPlan plan, Predicate<String> isSelected) throws IOException {
+        copy(
+                false,
+                writer -> plan.steps.forEach(step -> writer.accept(
+                        isSelected.test(step.item().path()) ? step : new SyncStep(step.item(), Lack.NOTHING))));
+    }
+
+    /** Whether there is something to delete, and nothing has failed. Warns if a failure prevents the deletion. */
+    private boolean mayDelete(SyncPlan plan) {
         if (plan.surplus.size() == 0 && plan.clashes.isEmpty()) {
             return false;
         }
         if (hasFailed()) {
             run.warn(
-                    "nothing was deleted, because some files have failed; correct or exclude them, and run the command again");
+                    (transfers.deleted() == 0 ? "nothing" : "nothing more")
+                            + " was deleted, because some files have failed; correct or exclude them, and run the command again");
             return false;
         }
-        plan.surplus.deleteAll();
         return true;
     }
 
@@ -152,7 +215,7 @@ public final class TreeSync {
     private void upload(LocalSide from, VolumeSide to, Pass pass) throws IOException {
         FileUpload upload =
                 new FileUpload(run.api(), run.progress(), run.choices().verifies(), false, to.owners());
-        TreeUpload tree = new TreeUpload(run, upload, from.resolve(""), to.resolve(""));
+        TreeUpload tree = new TreeUpload(run, upload, from.resolve(""), to.resolve(""), excludes);
         pass.feed(step -> {
             TreeItem item = step.item();
             if (step.lack() != Lack.NOTHING) {
@@ -169,7 +232,9 @@ public final class TreeSync {
             String path = step.item().path();
             if (step.lack() != Lack.NOTHING) {
                 FileInfo file = withContent(step.item(), contents);
-                transfers.submit(from.show(path), () -> copy.copy(from.resolve(path), file, to.resolve(path), true));
+                transfers.submit(
+                        from.show(path),
+                        () -> copy.copy(from.resolve(path), file, to.resolve(path), replaces || file.isDirectory()));
             }
         });
     }

@@ -36,12 +36,15 @@ public final class TreeUpload {
     private final FileUpload upload;
     private final Progress progress;
     private final Transfers transfers;
+    private final Excludes excludes;
     private final Path root;
     private final RemotePath target;
     private final Supplier<BatchUpload> batches;
     private long visited;
 
-    public TreeUpload(TransferRun run, FileUpload upload, Path source, RemotePath target) throws IOException {
+    public TreeUpload(TransferRun run, FileUpload upload, Path source, RemotePath target, Excludes excludes)
+            throws IOException {
+        this.excludes = excludes;
         this.run = run;
         this.upload = upload;
         this.progress = run.progress();
@@ -82,7 +85,6 @@ public final class TreeUpload {
     }
 
     private boolean isExcluded(Path path, boolean isDirectory) {
-        Excludes excludes = run.choices().excludes();
         return !excludes.isEmpty()
                 && !path.equals(root)
                 && excludes.covers(root.relativize(path) + (isDirectory ? "/" : ""));

@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,15 +19,17 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class UploadSources {
     /** The target of a directory is written as a directory. */
-    public record Placed(Path source, RemotePath target) {}
+    public record Placed(Path source, RemotePath target, Excludes excludes) {}
 
     /** A file, with its path below the source that contains it. */
-    private record Claim(Path file, String path) {}
+    private record Claim(Path file, String path, Excludes excludes) {}
 
     private final Excludes excludes;
     private final RemotePath target;
-    private final Set<Placed> placed = new LinkedHashSet<>();
+    private final List<Placed> placed = new ArrayList<>();
     private final Map<String, List<Claim>> byName = new TreeMap<>();
+    private final List<Path> excluded = new ArrayList<>();
+    private final Set<String> added = new HashSet<>();
     private final List<Claim> contentsOnly = new ArrayList<>();
 
     public UploadSources(RemotePath target, Excludes excludes) {
@@ -36,21 +38,36 @@ public final class UploadSources {
     }
 
     public void add(String source) {
-        Path path = Path.of(source);
-        boolean isDirectory = Files.isDirectory(path);
-        if (isDirectory && (source.equals(".") || source.endsWith("/.") || !target.isDirectory())) {
-            placed.add(new Placed(path, target.directory()));
-            contentsOnly.add(new Claim(path, ""));
+        if (!added.add(source)) {
             return;
         }
+        Path path = Path.of(source);
+        boolean isDirectory = Files.isDirectory(path);
         Path name = path.toAbsolutePath().normalize().getFileName();
+        boolean meansContents = source.equals(".") || source.endsWith("/.");
+        Excludes own = isDirectory && !meansContents && name != null ? excludes.within(name.toString()) : excludes;
+        if (own.covers("")) {
+            excluded.add(path);
+            return;
+        }
+        if (isDirectory && (meansContents || !target.isDirectory())) {
+            placed.add(new Placed(path, target.directory(), own));
+            contentsOnly.add(new Claim(path, "", own));
+            return;
+        }
         if (name == null) {
             throw Failure.usage("'" + path + "' has no name; write the whole target");
         }
         if (isDirectory || !excludes.covers(name.toString())) {
-            placed.add(new Placed(path, target.isDirectory() ? target.child(name + (isDirectory ? "/" : "")) : target));
-            byName.computeIfAbsent(name.toString(), key -> new ArrayList<>()).add(new Claim(path, ""));
+            placed.add(new Placed(
+                    path, target.isDirectory() ? target.child(name + (isDirectory ? "/" : "")) : target, own));
+            byName.computeIfAbsent(name.toString(), key -> new ArrayList<>()).add(new Claim(path, "", own));
         }
+    }
+
+    /** Returns the directories that are excluded as a whole. */
+    public List<Path> excluded() {
+        return List.copyOf(excluded);
     }
 
     /** Returns the sources, after all are added. */
@@ -76,8 +93,9 @@ public final class UploadSources {
                     String name = String.valueOf(file.getFileName());
                     String path =
                             directory.path + name + (Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS) ? "/" : "");
-                    if (!excludes.covers(path)) {
-                        names.computeIfAbsent(name, key -> new ArrayList<>()).add(new Claim(file, path));
+                    if (!directory.excludes.covers(path)) {
+                        names.computeIfAbsent(name, key -> new ArrayList<>())
+                                .add(new Claim(file, path, directory.excludes));
                     }
                 }
             }

@@ -13,6 +13,7 @@ import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.FileListing;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.Iterator;
 import java.util.Objects;
 import java.util.Optional;
@@ -118,6 +119,13 @@ public final class VolumeSide implements SyncSide {
         }
         try (InputStream in = entry.open(files, Long.MAX_VALUE)) {
             return LocalFile.sha256(in, entry.size());
+        }
+    }
+
+    @Override
+    public void checkReadable(TreeItem item) throws IOException {
+        try (InputStream in = item.entry().open(files, Long.MAX_VALUE)) {
+            in.transferTo(OutputStream.nullOutputStream());
         }
     }
 

@@ -36,6 +36,10 @@ class SyncPartsTest {
                 "d/** d/e/a d/",
                 "**/a a ba",
                 "d/**/a d/a da",
+                "{keep/,secrets/} d/secrets/a d/secrets",
+                "{/keep,/secrets} keep/a d/keep",
+                "{a,b{c/,[,}]}} b} bc",
+                "{**/a,b} a ca",
                 "*.{c,h} a.h a.o",
                 "[!a-c]? dx ax",
                 "\\[a+ [a+ [aa"
@@ -46,7 +50,8 @@ class SyncPartsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "/", "[a", "{a", "a}", "[z-a]", "a\\"})
+    @ValueSource(
+            strings = {"", "/", "[a", "{a", "a}", "[[:digit:]]*", "[![:alpha:]_]", "{1..3}", "{a,}", "[z-a]", "a\\"})
     void malformedPatternIsRefused(String glob) {
         assertThatThrownBy(() -> new Excludes(List.of(glob))).isInstanceOf(Failure.class);
     }

@@ -23,8 +23,9 @@ public final class PresignedUrls {
      */
     public static String forDownload(
             URI server, String path, String keyId, String secret, Instant now, Duration lifetime) {
-        // Browsers send the host in lower case, and without the scheme's own port.
+        // Browsers send the host in lower case, and without user, password and the scheme's own port.
         String host = server.getRawAuthority()
+                .replaceFirst(".*@", "")
                 .toLowerCase(Locale.ROOT)
                 .replaceFirst(server.getScheme().equals("https") ? ":443$" : ":80$", "");
         String time = SignatureV4.timestamp(now);
