@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -258,6 +259,7 @@ class OptionPairsTest {
 
     @Test
     void localCommandSaysThatItDoesNotUseTheVariable() throws IOException {
+        Files.delete(directory.resolve("key"));
         LocalCluster.create(directory, 1, 0, FreePorts.cluster(), 128);
         assertThat(send("node stop absent --timeout=0")).isEmpty();
         assertThat(said.toString(UTF_8)).contains("does not use MOORAGE_API");

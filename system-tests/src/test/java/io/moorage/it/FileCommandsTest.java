@@ -4,13 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
+import io.moorage.api.s3.auth.PresignedUrls;
+import io.moorage.api.users.Users.AccessGrant;
+import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.cli.MoorageCommand;
+import io.moorage.cli.rest.AccessKey;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -78,7 +84,7 @@ class FileCommandsTest {
     }
 
     private String at(String word) {
-        return word.matches("[LVW]/.*") ? tops.get(word.substring(0, 2)) + word.substring(2) : word;
+        return word.matches("(?s)[LVW]/.*") ? tops.get(word.substring(0, 2)) + word.substring(2) : word;
     }
 
     private String expect(int exitCode, String line) {
@@ -347,6 +353,20 @@ class FileCommandsTest {
     }
 
     @Test
+    void userWithOneDirectoryCanNameItAndRemovesNothingBesideAForbiddenName() throws IOException {
+        AccessGrant grant =
+                new AccessGrant("commands-v", at("V/d").replace("commands-v:", ""), AccessGrant.Access.READ_WRITE);
+        var key = S3Fixture.users().create("commands-narrow", ClusterRole.NONE, List.of(grant));
+        try {
+            new AccessKey(key.id(), key.secret()).write(home.resolve("key"));
+            assertThat(check("rm V/d/a V/f")).isFalse();
+            assertThat(check("get -r V/d L/n")).isTrue();
+        } finally {
+            S3Fixture.users().delete("commands-narrow");
+        }
+    }
+
+    @Test
     void syncCarriesLinksAndNeverWritesThroughThem() throws IOException {
         S3Fixture.volume("commands-links");
         expect(0, "volume set commands-links --mountable");
@@ -366,19 +386,20 @@ class FileCommandsTest {
     void sharedLinkDownloadsTheFileWithoutCredentials() throws IOException {
         String file = at("V/a b+ü%?.txt");
         places.write(file, "shared");
-        String link = places.expect(
-                        0,
-                        "share",
-                        file,
-                        "--expires",
-                        "2h",
-                        "--api",
-                        S3Fixture.api().toString().replace("//", "//user:secret@"))
+        String link = places.expect(0, "share", file, "--expires", "2h")
                 .lines()
                 .filter(line -> line.startsWith("http"))
                 .findFirst()
                 .orElseThrow();
-        assertThat(link).contains("X-Amz-Expires=7200&").doesNotContain("secret@");
+        assertThat(link).contains("X-Amz-Expires=7200&");
+        assertThat(PresignedUrls.forDownload(
+                        URI.create("https://user:secret@example.org"),
+                        "/a",
+                        "id",
+                        "key",
+                        Instant.EPOCH,
+                        Duration.ofHours(1)))
+                .startsWith("https://example.org/a?");
         try (InputStream in = URI.create(link).toURL().openStream()) {
             assertThat(in).hasContent("shared");
         }

@@ -9,7 +9,10 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -51,6 +54,7 @@ class FirstGuessesTest {
             DELETE | ~/?prefix=log&recursive=true | | delete each by its path
             DELETE | ~/?prefix=../&recursive=true | | delete each by its path
             DELETE | ~?path=logs/&recursive=true | | deletes all that its path names
+            DELETE | ~/old/?prefix=logs/&recursive=true | | lies outside the path
             DELETE | ~/a?dry_run | | no dry runs
             DELETE | ~/?recusrive=true | | meant 'recursive'
             DELETE | ~/a?ifMatch=1 | | as the header If-Match
@@ -76,6 +80,17 @@ class FirstGuessesTest {
         assertThat(text(answer)).contains(advice.replace("~", FILES));
         assertThat(text(rest.send("GET", FILES + "/a?unknown=1&unknown=2", null)))
                 .isEqualTo("kept");
+    }
+
+    @Test
+    void unencodedNumberSignDeletesNoOtherFile() throws Exception {
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), cluster.server.port())) {
+            String request = "DELETE " + FILES + "/a#1 HTTP/1.0\r\nHost: localhost\r\nAuthorization: "
+                    + TestUsers.basic(TestUsers.ADMIN) + "\r\n\r\n";
+            socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+            assertThat(socket.getInputStream()).asString(StandardCharsets.UTF_8).contains(" 400 ", "%23");
+        }
+        assertThat(text(rest.send("GET", FILES + "/a", null))).isEqualTo("kept");
     }
 
     @Test

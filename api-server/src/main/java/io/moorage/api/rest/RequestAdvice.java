@@ -67,9 +67,11 @@ record RequestAdvice(Form form, String path, Map<String, String> query) {
                 || ("/" + prefix).matches(".*/\\.\\.?/.*")) {
             return Optional.of("list the keys with that prefix, and delete each by its path");
         }
-        String volume = path.substring(0, path.indexOf('/', FILES.indexOf('{')));
+        String meant = path.substring(0, path.indexOf('/', FILES.indexOf('{'))) + "/files/" + EntryPath.encode(prefix);
         return Optional.of(
-                "you probably meant DELETE " + volume + "/files/" + EntryPath.encode(prefix) + "?recursive=true");
+                meant.startsWith(path.endsWith("/") ? path : path + "/")
+                        ? "you probably meant DELETE " + meant + "?recursive=true"
+                        : "the prefix lies outside the path; write the directory's whole name in the path");
     }
 
     Problem refuseHeader(String name, String line) {

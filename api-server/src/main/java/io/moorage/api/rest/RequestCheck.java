@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -66,6 +67,9 @@ final class RequestCheck {
             return;
         }
         HttpServletRequest request = exchange.context().req();
+        if (ServletContextRequest.getServletContextRequest(request).getHttpURI().getFragment() != null) {
+            throw Problem.invalid("the URL has a '#', which would cut off the rest of it; write it as %23");
+        }
         Map<String, String> query = parse(request.getQueryString());
         Form form = select(request.getRequestURI(), query);
         if (form == null) {

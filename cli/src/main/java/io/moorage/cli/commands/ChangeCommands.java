@@ -18,9 +18,11 @@ import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.FileListing;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -52,7 +54,8 @@ public final class ChangeCommands {
 
         @Override
         protected ExitCode run() throws IOException {
-            List<RemotePath> paths = places.stream().map(RemotePath::parse).toList();
+            List<RemotePath> paths =
+                    new ArrayList<>(places.stream().map(RemotePath::parse).toList());
             // Before anything is removed.
             paths.forEach(this::check);
             TransferRun.Choices choices = selection.choices(recursive);
@@ -60,7 +63,12 @@ public final class ChangeCommands {
             boolean isSelective = choices.isDryRun() || !choices.excludes().isEmpty();
             boolean checksFirst = isSelective || paths.size() > 1;
             if (checksFirst) {
-                paths.forEach(path -> checkExists(new RemoteFiles(api), path));
+                // A name that cannot be listed will probably be refused, so it goes first.
+                List<RemotePath> hidden = paths.stream()
+                        .filter(path -> !checkExists(new RemoteFiles(api), path))
+                        .toList();
+                paths.removeAll(Set.copyOf(hidden));
+                paths.addAll(0, hidden);
             }
             if (isSelective) {
                 return removeSelected(paths, choices);
@@ -70,7 +78,8 @@ public final class ChangeCommands {
                 session.interruption()
                         .leaves(() -> path + " may be removed" + (recursive ? ", wholly or in part" : "")
                                 + (paths.size() > 1
-                                        ? ". The names before it are removed, and those after it are unchanged"
+                                        ? ". Already removed: " + paths.subList(0, paths.indexOf(path))
+                                                + ". The other names are unchanged"
                                         : ""));
                 removed += remove(api, path);
             }
@@ -87,10 +96,14 @@ public final class ChangeCommands {
             }
         }
 
-        private void checkExists(RemoteFiles remote, RemotePath path) {
-            if (TargetChecks.holds(() -> remote.find(path).isEmpty() && !(recursive && remote.isDirectory(path)))) {
-                explainMissing(remote, path);
-            }
+        /** Returns false if the name cannot be listed. */
+        private boolean checkExists(RemoteFiles remote, RemotePath path) {
+            return TargetChecks.holds(() -> {
+                if (remote.find(path).isEmpty() && !(recursive && remote.isDirectory(path))) {
+                    explainMissing(remote, path);
+                }
+                return true;
+            });
         }
 
         private void explainMissing(RemoteFiles remote, RemotePath path) {

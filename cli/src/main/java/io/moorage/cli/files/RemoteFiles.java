@@ -120,8 +120,16 @@ public final class RemoteFiles {
 
     /** Whether a path names a directory rather than a file. @throws Failure if there is neither */
     public boolean requireDirectoryOrFile(RemotePath path) {
-        if (!path.isDirectory() && find(path).isPresent()) {
-            return false;
+        try {
+            if (!path.isDirectory() && find(path).isPresent()) {
+                return false;
+            }
+        } catch (ApiException e) {
+            // A grant for a directory does not cover its name without the "/".
+            if (e.code().equals("forbidden") && TargetChecks.holds(() -> isDirectory(path))) {
+                return true;
+            }
+            throw e;
         }
         if (!isDirectory(path)) {
             throw notFound(path);
