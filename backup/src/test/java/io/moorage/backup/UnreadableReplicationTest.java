@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.backup.replication.ReplicationSender;
 import io.moorage.backup.replication.ReplicationSender.SendPolicy;
+import io.moorage.backup.replication.ReplicationTarget.KeyRefusedException;
 import io.moorage.backup.replication.StandbyTarget;
 import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
@@ -11,6 +12,8 @@ import io.moorage.client.VolumeStore;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.client.replication.RoleChanges;
 import io.moorage.client.replication.UnsentKeys;
+import io.moorage.client.replication.WriteLeases;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.SiteCheckpoint;
 import io.moorage.testkit.OneNodeCluster;
@@ -19,11 +22,17 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replicates files that cannot be read, because the client lacks their key. */
 class UnreadableReplicationTest {
@@ -90,6 +99,97 @@ class UnreadableReplicationTest {
         }
         assertThat(UnsentKeys.count(checkpoint)).isZero();
         assertThat(describe(west)).isEqualTo(describe(east));
+    }
+
+    @Test
+    void moreFormerNamesThanTheListHoldsStayAndStopNoOtherFile() throws Exception {
+        int files = UnsentKeys.MAX_KEYS * 4 / 5;
+        putUnreadable(files);
+        send(east, west);
+        for (int i = 0; i < files; i++) {
+            east.rename("lost" + i, "moved" + i, ALWAYS, ALWAYS, CALL);
+        }
+        TestFiles.put(east, "sound", new byte[1], CALL);
+        assertThat(send(east, west).getUnsent().getHasLeftovers()).isTrue();
+        assertThat(describe(west)).hasSize(2);
+
+        TestFiles.put(east, "moved7 sound", new byte[1], CALL);
+        send(east, west);
+        Optional<Entry> sound = west.stat("moved7 sound", CALL);
+        useKey("a");
+        for (int round = 0; !UnsentKeys.hasOnlyLeftovers(send(east, west)); round++) {
+            assertThat(round).isLessThan(files);
+        }
+        assertThat(describe(west)).containsAll(describe(east));
+        assertThat(west.stat("moved7 sound", CALL)).as("it is sent once").isEqualTo(sound);
+    }
+
+    /** Draws rotations, swaps, writes and deletions around one damaged file. Only its earlier copy has one byte. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
+    void earlierCopySurvivesTheReuseOfItsName(int seed) throws Exception {
+        Random random = new Random(seed);
+        putUnreadable(1);
+        String damaged = "lost0";
+        List<String> history = new ArrayList<>();
+        for (int step = 0; step < 20; step++) {
+            String from = "lost" + random.nextInt(3);
+            String to = "lost" + random.nextInt(3);
+            if (to.equals(damaged)) {
+                history.add("send " + UnsentKeys.describe(send(east, west).getUnsent()));
+                assertThat(west.stat("lost0", CALL).map(Entry::getSize))
+                        .as("%s", history)
+                        .contains(1L);
+            } else if (east.stat(from, CALL).isEmpty()) {
+                history.add("put " + from);
+                TestFiles.put(east, from, new byte[3 + step], CALL);
+            } else if (from.equals(to)) {
+                history.add("delete " + from);
+                east.delete(from, ALWAYS, CALL);
+            } else {
+                history.add(from + " to " + to);
+                east.rename(from, to, ALWAYS, ALWAYS, CALL);
+                damaged = from.equals(damaged) ? to : damaged;
+            }
+        }
+        useKey("a");
+        for (int round = 0; send(east, west).hasUnsent(); round++) {
+            assertThat(round).as("%s", history).isLessThan(5);
+        }
+        assertThat(describe(west)).as("%s", history).isEqualTo(describe(east));
+    }
+
+    @Test
+    void refusedFileKeepsTheWriteLeaseFromBeingRenewed() throws Exception {
+        StandbyTarget full = new StandbyTarget((request, body) -> {
+            if (request.hasPut()) {
+                throw new KeyRefusedException("raise its quota");
+            }
+            return west.replication().receive(request, body);
+        });
+        Instant end = leaseEndAfterSending(full);
+        TestFiles.put(east, "big", new byte[1], CALL);
+        assertThat(leaseEndAfterSending(full)).isEqualTo(end);
+        assertThat(leaseEndAfterSending(new StandbyTarget(west.replication()::receive)))
+                .isAfter(end);
+    }
+
+    private Instant leaseEndAfterSending(StandbyTarget target) throws Exception {
+        new ReplicationSender(CLUSTER.client(), east.volume()).send(target, new SendPolicy(false, 3_600_000));
+        return WriteLeases.end(east.replication().read().getReplication()).orElseThrow();
+    }
+
+    @Test
+    void greetingTellsWhetherTheStandbyKeepsTimes() throws Exception {
+        StandbyTarget present = new StandbyTarget(west.replication()::receive);
+        StandbyTarget former =
+                new StandbyTarget((request, body) -> west.replication().receive(request, body).toBuilder()
+                        .clearKeepsOriginals()
+                        .build());
+        leaseEndAfterSending(present);
+        leaseEndAfterSending(former);
+        assertThat(present.losesOriginals()).isFalse();
+        assertThat(former.losesOriginals()).isTrue();
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.moorage.client.replication.WriteLeases;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.FileModes;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.BeginRound;
 import io.moorage.protocol.v1.ByteRange;
@@ -118,6 +119,7 @@ final class StandbyReceiver {
                 response.setState(RoleChanges.forPeer(
                                 replication.update(own -> RoleChanges.observe(own, request.getGreet()))))
                         .setKnowsUnsent(true)
+                        .setKeepsOriginals(store.versions().storeFormat() >= StoreFormat.TRUE_COPIES)
                         .setEncrypted(replication.read().getSpec().getForm().getKeyGeneration() > 0)
                         .setKnowsKeyNames(true)
                         .setKnowsPosixFields(true)

@@ -123,7 +123,13 @@ public final class CommandTraits {
                 command.getDeleteVolume().getForce()
                         ? other(StoreFormat.FIRST)
                         : other(StoreFormat.FIRST).changesTrees("");
-            case SET_REPLICATION -> other(StoreFormat.SECOND_SITE).waitsForRestore(true);
+            case SET_REPLICATION ->
+                other(
+                                command.getSetReplication().getState().getSerializedSize()
+                                                > StoreLimits.MAX_METADATA_BYTES
+                                        ? StoreFormat.TRUE_COPIES
+                                        : StoreFormat.SECOND_SITE)
+                        .waitsForRestore(true);
             case EMIGRATE -> other(StoreFormat.MIGRATION).staysInGroup();
             case IMPORT_RECORDS ->
                 other(StoreFormat.MIGRATION)

@@ -4,6 +4,9 @@ import com.google.protobuf.ByteString;
 import io.moorage.testkit.ScriptedServer.Request;
 import io.moorage.testkit.ScriptedServer.Response;
 import java.io.IOException;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -31,12 +34,18 @@ public final class SparseBucket extends ScriptedServer {
     /** By id. */
     public final NavigableMap<String, Stored> uploads = new ConcurrentSkipListMap<>();
 
+    /** The store's clock, which stands still. */
+    public volatile Instant now = Instant.now().plusSeconds(600);
+
+    private final Map<String, Instant> written = new ConcurrentSkipListMap<>();
+
     public SparseBucket() throws IOException {
         answers = this::answer;
     }
 
     public void add(String key) {
         objects.put(key, new Stored(key, ""));
+        written.put(key, now);
     }
 
     private Response answer(Request request) {
@@ -56,6 +65,7 @@ public final class SparseBucket extends ScriptedServer {
             Stored object = new Stored(key, request.header("x-amz-tagging"));
             object.parts().put(1, request.body());
             objects.put(key, object);
+            written.put(key, now);
             return Response.of(200, "");
         }
         if (request.method().equals("DELETE")) {
@@ -65,7 +75,13 @@ public final class SparseBucket extends ScriptedServer {
         Stored object = objects.get(key);
         return object == null
                 ? Response.error(404, "NoSuchKey", "none")
-                : new Response(200, Map.of(), object.content());
+                : new Response(
+                        200,
+                        Map.of(
+                                "Last-Modified",
+                                DateTimeFormatter.RFC_1123_DATE_TIME.format(
+                                        written.getOrDefault(key, now).atOffset(ZoneOffset.UTC))),
+                        object.content());
     }
 
     private Response continueUpload(Request request, String id) {
@@ -80,6 +96,7 @@ public final class SparseBucket extends ScriptedServer {
             }
             case "POST" -> {
                 objects.put(upload.key(), uploads.remove(id));
+                written.put(upload.key(), now);
                 yield Response.of(200, element("CompleteMultipartUploadResult", ""));
             }
             case "DELETE" -> {
@@ -116,7 +133,15 @@ public final class SparseBucket extends ScriptedServer {
                 objects,
                 prefix,
                 query.get("continuation-token"),
-                key -> element("Contents", element("Key", key)),
+                key -> element(
+                        "Contents",
+                        element("Key", key)
+                                + element("LastModified", written.getOrDefault(key, now))
+                                + element(
+                                        "Size",
+                                        objects.getOrDefault(key, new Stored(key, ""))
+                                                .content()
+                                                .size())),
                 token -> element("NextContinuationToken", token));
     }
 

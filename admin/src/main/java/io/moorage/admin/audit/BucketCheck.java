@@ -29,7 +29,7 @@ final class BucketCheck {
     private static final String DETAILS = "; the condition Replicating of the Volume has the details";
     private static final Duration POLL = Duration.ofMillis(500);
 
-    /** Replication that works commits a checkpoint every minute. */
+    /** Replication that works commits a checkpoint every minute, or says that it is busy. */
     private static final Duration MAX_SILENCE = Duration.ofSeconds(90);
 
     private BucketCheck() {}
@@ -96,7 +96,8 @@ final class BucketCheck {
         if (!bucket.getRunning().getFailure().isEmpty() && nowMs - askedMs > MAX_SILENCE.toMillis()) {
             return notCompared("it cannot be read");
         }
-        return nowMs - Math.max(askedMs, state.getBase().getTimeMs()) > MAX_SILENCE.toMillis()
+        long aliveMs = Math.max(state.getBase().getTimeMs(), bucket.getBusyUntilMs());
+        return nowMs - Math.max(askedMs, aliveMs) > MAX_SILENCE.toMillis()
                 ? notCompared("no round of replication has ended for " + MAX_SILENCE.toSeconds() + " s")
                 : Optional.empty();
     }

@@ -22,6 +22,10 @@ class BucketCheckTest {
         state.getBaseBuilder().setId(1);
         assertThat(resultAt(1000)).isEqualTo("waits");
         assertThat(resultAt(100_000)).contains("no round");
+        state.getBucketBuilder().setBusyUntilMs(200_000);
+        assertThat(resultAt(250_000)).isEqualTo("waits");
+        assertThat(resultAt(300_000)).contains("no round");
+        state.getBucketBuilder().clearBusyUntilMs();
         state.getBaseBuilder().setTimeMs(99_000);
         assertThat(resultAt(100_000)).isEqualTo("waits");
         state.getBucketBuilder().getRunningBuilder().setFailure("AccessDenied");

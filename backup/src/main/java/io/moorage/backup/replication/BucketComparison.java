@@ -40,7 +40,8 @@ import software.amazon.awssdk.services.s3.model.S3Object;
  * Compares a replica bucket with its volume, page by page, once a day and when {@code fsck} asks.
  *
  * <p>The listing proves that an object exists with its size. Its content is verified only if the store has written it since the last
- * comparison began, or before its entry was written. So apart from the listing, the work follows the changes.
+ * comparison began, or before its entry was written. So apart from the listing, the work follows the changes. The first comparison
+ * would read everything, so it judges cold files and objects older than a day by size, time and stored MD5.
  *
  * <p>A comparison only reads, and runs beside the rounds of replication. The next round sends the differing keys again, and stores the
  * position in the volume. So the bucket has one writer, and a restart forgets no difference. Objects without an entry may be somebody
@@ -91,6 +92,9 @@ public final class BucketComparison {
                             before.getForeign() > 0 || foreign.isEmpty()
                                     ? before.getFirstForeign()
                                     : Reasons.foreign(foreign.get(0)));
+            if (isLast && next.getForeign() == 0) {
+                bucket.confirmOwnership(scan.getStoreTimeMs());
+            }
             return (isLast
                             ? recorded.toBuilder().clearRunning().setLast(next.clearLastKey())
                             : recorded.toBuilder().setRunning(next))
@@ -175,7 +179,7 @@ public final class BucketComparison {
                 if (objects.containsKey(key) && !key.equals(BucketMirror.MARKER)) {
                     extra.add(key);
                 }
-            } else if (!unsent.isListed(key) && differs(entry, objects.get(key), state, bucket)) {
+            } else if (!unsent.isListed(key) && differs(entry, objects.get(key), state, scan, bucket)) {
                 differing.add(ChangedKey.of(entry));
                 bytes += entry.getSize();
             }
@@ -190,14 +194,14 @@ public final class BucketComparison {
     }
 
     /** Entries that have changed since the base do not count, because a round sends them anyway. */
-    private boolean differs(Entry entry, @Nullable S3Object object, ReplicationState state, BucketReader bucket)
+    private boolean differs(
+            Entry entry, @Nullable S3Object object, ReplicationState state, BucketScan scan, BucketReader bucket)
             throws IOException {
         Predicate<Entry> isSent =
                 each -> KeyTransfer.changedAt(each) <= state.getBase().getVersion();
         if (!isSent.test(entry)
                 || !MirroredObjects.canStore(entry)
-                || (object != null
-                        && wasVerified(object, entry, state.getBucket().getLast()))) {
+                || (object != null && isTrusted(object, entry, state.getBucket(), scan, bucket))) {
             return false;
         }
         try (EntryReader reader = store.open(entry.getKey(), ChangedKeys.READ).orElse(null)) {
@@ -212,10 +216,22 @@ public final class BucketComparison {
     }
 
     /** An object that is older than its entry may be an earlier version that has become current again. Stores round times to seconds. */
-    private static boolean wasVerified(S3Object object, Entry entry, BucketScan last) {
-        return object.lastModified() != null
-                && Objects.equals(object.size(), entry.getSize())
-                && object.lastModified().toEpochMilli() < last.getStoreTimeMs()
-                && object.lastModified().plusSeconds(1).toEpochMilli() > entry.getModifiedAtMs();
+    private boolean isTrusted(S3Object object, Entry entry, BucketState recorded, BucketScan scan, BucketReader bucket)
+            throws IOException {
+        if (object.lastModified() == null
+                || !Objects.equals(object.size(), entry.getSize())
+                || object.lastModified().plusSeconds(1).toEpochMilli() <= entry.getModifiedAtMs()) {
+            return false;
+        }
+        long writtenMs = object.lastModified().toEpochMilli();
+        if (recorded.hasLast()) {
+            return writtenMs < recorded.getLast().getStoreTimeMs();
+        }
+        return (writtenMs < scan.getStoreTimeMs() - INTERVAL.toMillis()
+                        || store.stat(entry.getKey(), ChangedKeys.READ)
+                                        .map(Entry::getColdBytes)
+                                        .orElse(0L)
+                                > 0)
+                && !bucket.hasOtherMd5(object, entry);
     }
 }

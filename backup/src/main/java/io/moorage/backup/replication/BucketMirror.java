@@ -7,7 +7,6 @@ import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.RangeInputStream;
 import io.moorage.client.replication.RoleChanges;
-import io.moorage.client.replication.UnsentKeys;
 import io.moorage.objectstore.S3Listing;
 import io.moorage.protocol.Pace;
 import io.moorage.protocol.v1.BeginRound;
@@ -25,11 +24,9 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.HexFormat;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -42,6 +39,7 @@ import software.amazon.awssdk.services.s3.model.ListPartsRequest;
 import software.amazon.awssdk.services.s3.model.MultipartUpload;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
+import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /**
@@ -121,7 +119,7 @@ public final class BucketMirror implements ReplicationTarget {
     }
 
     @Override
-    public ReplicationState begin(BeginRound begin, Predicate<String> isWanted) throws IOException {
+    public ReplicationState begin(BeginRound begin) throws IOException {
         ReplicationState marker = loadMarker();
         checkSender(marker, begin);
         ReplicationState.Builder next = marker.toBuilder()
@@ -139,7 +137,14 @@ public final class BucketMirror implements ReplicationTarget {
             next.clearIncoming().getBaseBuilder().clearId();
             refusals.clear();
             writeMarker(next);
-            UnsentList undeleted = deleteOthers(isWanted);
+            S3Listing.uploads(
+                            s3,
+                            ListMultipartUploadsRequest.builder().bucket(bucket).build())
+                    .forEach(this::abort);
+            UnsentList.Builder undeleted = UnsentList.newBuilder().setHasLeftovers(true);
+            marker.getBase().getUnsent().getKeysList().stream()
+                    .filter(key -> !key.getRenamedTo().isEmpty())
+                    .forEach(undeleted::addKeys);
             round = ReplicationRound.newBuilder()
                     .setCheckpoint(round.getCheckpoint().toBuilder()
                             .clearSkippedEntries()
@@ -155,7 +160,7 @@ public final class BucketMirror implements ReplicationTarget {
             throw anotherSender();
         }
         if (marker.getLineage() != begin.getSender().getLineage()
-                && (marker.getLineage() != 0 || allKeys().findAny().isPresent())) {
+                && (marker.getLineage() != 0 || allObjects().findAny().isPresent())) {
             throw new IOException(
                     "bucket " + bucket
                             + " holds data that did not come from this volume, and stays untouched; name an empty one in spec.replicateTo.volume");
@@ -167,8 +172,8 @@ public final class BucketMirror implements ReplicationTarget {
                 "another sender has changed " + MARKER + " in bucket " + bucket + "; give each volume its own bucket");
     }
 
-    private Stream<String> allKeys() {
-        return S3Listing.keys(
+    private Stream<S3Object> allObjects() {
+        return S3Listing.objects(
                 s3,
                 ListObjectsV2Request.builder()
                         .bucket(bucket)
@@ -176,25 +181,18 @@ public final class BucketMirror implements ReplicationTarget {
                         .build());
     }
 
-    /** Returns the keys whose deletion the store has refused. */
-    private UnsentList deleteOthers(Predicate<String> isWanted) throws IOException {
-        UnsentKeys refused = new UnsentKeys(UnsentList.getDefaultInstance());
-        for (Iterator<String> keys = allKeys().iterator(); keys.hasNext(); ) {
-            String key = keys.next();
-            if (MirroredObjects.isPortable(key) && !isWanted.test(key)) {
-                try {
-                    delete(key);
-                } catch (KeyRefusedException e) {
-                    if (!refused.add(KeyTransfer.refused(key, e))) {
-                        throw e;
-                    }
-                }
-            }
-        }
-        S3Listing.uploads(
-                        s3, ListMultipartUploadsRequest.builder().bucket(bucket).build())
-                .forEach(this::abort);
-        return refused.toProto();
+    /** Records with the next marker that a comparison has found no foreign object that was written up to this time of the store. */
+    void confirmOwnership(long storeTimeMs) {
+        refusals.setOwnedUntilMs(storeTimeMs);
+    }
+
+    /** Returns the keys of the objects that are known to come from the volume. */
+    Stream<String> ownKeys() {
+        return allObjects()
+                .filter(object -> object.lastModified() != null
+                        && object.lastModified().getEpochSecond() <= refusals.ownedUntilMs() / 1000)
+                .map(S3Object::key)
+                .filter(MirroredObjects::isPortable);
     }
 
     @Override

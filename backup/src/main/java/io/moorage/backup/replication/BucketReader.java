@@ -86,6 +86,17 @@ public final class BucketReader implements AutoCloseable {
                                 && (Strings.nullToEmpty(object.eTag()).contains(etag(reader)) || hasBytes(reader))));
     }
 
+    /** Whether a listed ETag contradicts the MD5 that is stored with the entry. With parts or SSE-KMS, an ETag is no MD5. */
+    boolean hasOtherMd5(S3Object object, Entry entry) throws IOException {
+        String etag = Strings.nullToEmpty(object.eTag());
+        return !etag.contains("-")
+                && entry.getDigestsList().stream()
+                        .anyMatch(digest -> digest.getAlgorithm().equals("md5")
+                                && !etag.contains(HexFormat.of()
+                                        .formatHex(digest.getValue().toByteArray())))
+                && head(entry.getKey()).map(HeadObjectResponse::ssekmsKeyId).isEmpty();
+    }
+
     private Optional<HeadObjectResponse> head(String key) throws IOException {
         pace.take(REQUEST_BYTES);
         try {

@@ -56,6 +56,9 @@ final class BucketRefusals {
     /** Empty if no object lacks its tags. */
     private String tagsReason = "";
 
+    /** See {@link BucketMirror#confirmOwnership}. The marker keeps it, because the volume forgets a target that is removed. */
+    private long ownedUntilMs;
+
     private long nextTagsNanos = System.nanoTime();
 
     /** Whether the store is expected to answer the same request in the same way again. */
@@ -96,6 +99,14 @@ final class BucketRefusals {
         return tagsReason;
     }
 
+    synchronized long ownedUntilMs() {
+        return ownedUntilMs;
+    }
+
+    synchronized void setOwnedUntilMs(long storeTimeMs) {
+        ownedUntilMs = storeTimeMs;
+    }
+
     synchronized void clear() {
         tagsReason = "";
     }
@@ -106,6 +117,9 @@ final class BucketRefusals {
         ObjectNode saved = JSON.createObjectNode();
         if (!tagsReason.isEmpty()) {
             saved.put("tags", tagsReason);
+        }
+        if (ownedUntilMs > 0) {
+            saved.put("ownedUntil", ownedUntilMs);
         }
         checkpoints(plain).forEach((name, checkpoint) -> {
             if (checkpoint.hasUnsent()) {
@@ -124,6 +138,7 @@ final class BucketRefusals {
         try {
             JsonNode saved = JSON.readTree(parts.length > 1 ? parts[1] : "");
             tagsReason = shorten(saved.path("tags").asText());
+            ownedUntilMs = saved.path("ownedUntil").asLong();
             for (Map.Entry<String, SiteCheckpoint.Builder> each :
                     checkpoints(state).entrySet()) {
                 UnsentList.Builder list = UnsentList.newBuilder()

@@ -1,7 +1,11 @@
 package io.moorage.backup.replication;
 
 import com.google.common.collect.AbstractIterator;
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.Iterables;
 import com.google.common.collect.Iterators;
+import com.google.common.collect.ListMultimap;
+import com.google.common.hash.Hashing;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeStore;
@@ -19,11 +23,13 @@ import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListResponse;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 
@@ -41,7 +47,7 @@ final class ChangedKeys {
     static final CallOptions READ = CallOptions.DEFAULT.withConsistency(Consistency.CONSISTENCY_QUORUM);
 
     private static final int PAGE = 1000;
-    /** Memory for the keys from the feed, or for the former keys of renamed files. Files beyond it are sent again. */
+    /** Memory for the keys from the feed, or for the former keys of renamed files. More of those take several passes. */
     private static final long MAX_BYTES = 16 << 20;
     /** Estimated memory of a key in a map, without its characters. */
     private static final int BYTES_PER_KEY = 120;
@@ -49,19 +55,20 @@ final class ChangedKeys {
     /**
      * @param size in the newer state; 0 if the key was deleted
      * @param origin the key of the older state that probably has the same content. Only a hint
-     * @param successor the key of the newer state to which this key's file was probably renamed or copied; "" if there is none
+     * @param successors by key of the older state, the key to which its file was probably renamed or copied
      */
-    record ChangedKey(String key, long size, String origin, String successor) {
+    record ChangedKey(String key, long size, String origin, Map<String, String> successors) {
         ChangedKey(String key, long size, String origin) {
-            this(key, size, origin, "");
+            this(key, size, origin, Map.of());
+        }
+
+        /** Returns "" if there is none. */
+        String successor() {
+            return successors.getOrDefault(key, "");
         }
 
         static ChangedKey of(Entry entry) {
             return new ChangedKey(entry.getKey(), entry.getSize(), entry.getKey());
-        }
-
-        private ChangedKey withSuccessor(Map<String, String> successors) {
-            return new ChangedKey(key, size, origin, successors.getOrDefault(key, ""));
         }
     }
 
@@ -70,8 +77,14 @@ final class ChangedKeys {
 
     private final VolumeStore store;
     private final Kv feed;
+    private final long maxBytes;
 
     ChangedKeys(VolumeStore store, Kv feed) {
+        this(store, feed, MAX_BYTES);
+    }
+
+    ChangedKeys(VolumeStore store, Kv feed, long maxBytes) {
+        this.maxBytes = maxBytes;
         this.store = store;
         this.feed = feed;
     }
@@ -88,14 +101,10 @@ final class ChangedKeys {
 
     /** Returns the changed keys that follow a key. This client must have seen both versions, because any replica serves the feed. */
     Iterator<ChangedKey> between(long from, long to, String startAfter) {
-        Map<String, String> successors = new HashMap<>();
         try {
-            Optional<NavigableMap<String, ChangedKey>> keys =
-                    readFeed(from, to == PRESENT ? Long.MAX_VALUE : to, successors);
+            Optional<NavigableMap<String, ChangedKey>> keys = readFeed(from, to == PRESENT ? Long.MAX_VALUE : to);
             if (keys.isPresent()) {
-                return Iterators.transform(
-                        keys.get().tailMap(startAfter, false).values().iterator(),
-                        key -> key.withSuccessor(successors));
+                return keys.get().tailMap(startAfter, false).values().iterator();
             }
         } catch (MoorageException e) {
             if (e.code() != ErrorCode.ERROR_CODE_COMPACTED) {
@@ -103,42 +112,97 @@ final class ChangedKeys {
             }
         }
         // The present state is only measured, never sent.
-        Map<Long, String> removed = to == PRESENT ? Map.of() : removedByContent(from, to);
-        successors.clear();
-        if (!removed.isEmpty()) {
-            differences(from, to, "").forEachRemaining(each -> {
-                if (each.hasTo() && removed.containsKey(each.getContentId())) {
-                    successors.put(removed.get(each.getContentId()), each.getKey());
+        return to == PRESENT
+                ? Iterators.transform(
+                        differences(from, to, startAfter),
+                        each -> new ChangedKey(each.getKey(), each.getTo().getSize(), each.getKey()))
+                : Iterators.concat(paged(startAfter, after -> withHints(from, to, after)));
+    }
+
+    /** Returns the next changed keys, as far as the hints about their former files fit into memory. */
+    private Page<Iterator<ChangedKey>> withHints(long from, long to, String startAfter) {
+        ListMultimap<Long, String> removed = ArrayListMultimap.create();
+        Map<Long, String> replaced = new HashMap<>();
+        Iterator<Difference> rest = differences(from, to, startAfter);
+        String last = "";
+        int count = 0;
+        for (long bytes = 0; bytes < maxBytes && count < Integer.MAX_VALUE && rest.hasNext(); count++) {
+            Difference each = rest.next();
+            last = each.getKey();
+            if (each.getFrom().getSize() > 0) {
+                if (!each.hasTo()) {
+                    removed.put(each.getContentId(), last);
+                }
+                replaced.put(fingerprint(each.getFrom()), last);
+                bytes += BYTES_PER_KEY + last.length();
+            }
+        }
+        Map<String, String> successors = new HashMap<>();
+        if (!replaced.isEmpty()) {
+            Iterators.filter(differences(from, to, ""), Difference::hasTo).forEachRemaining(each -> {
+                List<String> names = removed.get(each.getContentId());
+                if (!names.isEmpty()) {
+                    // Copies have the same content, and each new name takes one former name.
+                    successors.put(names.size() > 1 ? names.remove(names.size() - 1) : names.get(0), each.getKey());
+                }
+                String former = replaced.get(fingerprint(each.getTo()));
+                if (former != null && !former.equals(each.getKey())) {
+                    successors.putIfAbsent(former, each.getKey());
                 }
             });
         }
-        return Iterators.transform(
-                differences(from, to, startAfter),
+        Iterator<ChangedKey> keys = Iterators.transform(
+                Iterators.limit(differences(from, to, startAfter), count),
                 each -> new ChangedKey(
-                                each.getKey(),
-                                each.getTo().getSize(),
-                                removed.getOrDefault(each.getContentId(), each.getKey()))
-                        .withSuccessor(successors));
+                        each.getKey(),
+                        each.getTo().getSize(),
+                        Iterables.getFirst(
+                                removed.get(each.getContentId()),
+                                replaced.getOrDefault(fingerprint(each.getTo()), each.getKey())),
+                        successors));
+        return new Page<>(List.of(keys), rest.hasNext() ? last : "");
+    }
+
+    /** Hashes fields that a rename keeps. A key that both states have gets no content id. */
+    private static long fingerprint(Entry entry) {
+        return Hashing.farmHashFingerprint64()
+                .newHasher()
+                .putLong(entry.getSize())
+                .putLong(entry.getModifiedAtMs())
+                .putInt(entry.getDigestsList().hashCode())
+                .hash()
+                .asLong();
     }
 
     /** Returns empty if the changes need too much memory. */
-    private Optional<NavigableMap<String, ChangedKey>> readFeed(long from, long to, Map<String, String> successors) {
+    private Optional<NavigableMap<String, ChangedKey>> readFeed(long from, long to) {
+        Map<String, String> successors = new HashMap<>();
         NavigableMap<String, ChangedKey> keys = new TreeMap<>(StoreLimits.KEY_ORDER);
+        Set<String> moved = new HashSet<>();
         Position position = Position.after(from);
         long bytes = 0;
-        while (bytes < MAX_BYTES) {
+        while (bytes < maxBytes) {
             Kv.ChangeSet page = feed.changes(new Kv.ChangeQuery(Optional.of(position), "", PAGE, true), Duration.ZERO);
             for (Change change : page.changes()) {
                 if (change.getVersion() > to) {
                     return Optional.of(keys);
+                }
+                if (bytes >= maxBytes) {
+                    return Optional.empty();
                 }
                 boolean isFromOther = change.getKind() == ChangeKind.CHANGE_KIND_RENAMED_TO
                         || change.getKind() == ChangeKind.CHANGE_KIND_COPIED;
                 String source = isFromOther ? change.getOtherKey() : change.getKey();
                 ChangedKey earlier = keys.get(source);
                 String origin = earlier == null ? source : earlier.origin;
-                keys.put(change.getKey(), new ChangedKey(change.getKey(), change.getSize(), origin));
-                if (isFromOther) {
+                keys.put(change.getKey(), new ChangedKey(change.getKey(), change.getSize(), origin, successors));
+                // A later file of the same name must not take the place of the one that the target has.
+                String known = successors.get(origin);
+                boolean isRename = change.getKind() == ChangeKind.CHANGE_KIND_RENAMED_TO;
+                if (isFromOther && (!moved.contains(origin) || source.equals(known))) {
+                    if (isRename) {
+                        moved.add(origin);
+                    }
                     successors.put(origin, change.getKey());
                 }
                 bytes += BYTES_PER_KEY + change.getKey().length() + source.length();
@@ -149,19 +213,6 @@ final class ChangedKeys {
             position = page.next();
         }
         return Optional.empty();
-    }
-
-    private Map<Long, String> removedByContent(long from, long to) {
-        Map<Long, String> removed = new HashMap<>();
-        long bytes = 0;
-        for (Iterator<Difference> all = differences(from, to, ""); bytes < MAX_BYTES && all.hasNext(); ) {
-            Difference each = all.next();
-            if (!each.hasTo() && each.getContentId() != 0) {
-                removed.put(each.getContentId(), each.getKey());
-                bytes += BYTES_PER_KEY + each.getKey().length();
-            }
-        }
-        return removed;
     }
 
     private Iterator<Difference> differences(long from, long to, String startAfter) {

@@ -18,6 +18,10 @@ import io.moorage.protocol.v1.UnsentKey;
 import io.moorage.protocol.v1.UnsentKey.Cause;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 final class KeyTransfer {
     /** At least as much as one read of a transfer. */
     private static final int PROBE_BYTES = 4 << 20;
+
+    private static final int MAX_RENAMED = 150_000;
 
     final UnsentKeys unsent;
 
@@ -81,40 +87,96 @@ final class KeyTransfer {
     int send(ChangedKey changed) throws IOException {
         String key = changed.key();
         Optional<Entry> before = inBase(key);
-        Optional<Entry> now = changed.origin().equals(key) ? put(key, before) : putRenamed(key, changed.origin());
+        Optional<Entry> now = changed.origin().equals(key) && !renamed.contains(key)
+                ? put(key, before, changed.successors())
+                : putRenamed(key, changed.origin(), changed.successors());
         if (now.isEmpty() && before.isPresent()) {
             // Some stores refuse a key while a part of its path is an object.
             boolean isInTheWay = changed.successor().startsWith(key + "/") || key.startsWith(changed.successor() + "/");
             String successor = isInTheWay || changed.successor().equals(key) ? "" : changed.successor();
             if (StoreLimits.KEY_ORDER.compare(successor, session.getIncoming().getLastKey()) > 0) {
-                putRenamed(successor, key);
+                putRenamed(successor, key, changed.successors());
             }
-            delete(key, successor);
+            Optional<String> damaged = firstDamaged(listedSuccessors(key, changed.successors()));
+            if (damaged.isPresent()) {
+                unsent.addFormerName(kept(key, Cause.CAUSE_DAMAGED, damaged.get()));
+            } else {
+                delete(key, successor);
+            }
         }
         return countSkipped(now) - countSkipped(before);
     }
 
     /** Sends all bytes of a key, if the checkpoint has it. */
     void resend(String key) throws IOException {
-        put(key, Optional.empty());
+        put(key, Optional.empty(), Map.of());
     }
 
     /** Tries a listed key again. A long file is not sent up to its damage each time. */
     void retry(UnsentKey listed) throws IOException {
-        if (listed.getOffset() > 0 && !isReadableAt(listed.getKey(), listed.getOffset())) {
+        if (listed.getOffset() > 0 && !isReadableAt(listed.getKey(), listed.getOffset(), PROBE_BYTES)) {
             unsent.add(listed);
-        } else if (put(listed.getKey(), Optional.empty()).isEmpty()) {
+        } else if (put(listed.getKey(), Optional.empty(), Map.of()).isEmpty()) {
             delete(listed.getKey(), listed.getRenamedTo());
         }
     }
 
-    private boolean isReadableAt(String key, long offset) throws IOException {
+    /** Returns the keys that the file may have now for whose sake an earlier round has kept a key. */
+    private List<String> listedSuccessors(String key, Map<String, String> successors) {
+        String listed = unsent.get(key).getRenamedTo();
+        // A standby can rename its copy of a damaged file.
+        boolean hasArrived = baseVersion != 0
+                && unsentInBase.causeOf(listed).isEmpty()
+                && unsent.causeOf(listed).isEmpty();
+        return listed.isEmpty() || unsent.get(key).getCause() != Cause.CAUSE_DAMAGED || hasArrived
+                ? List.of()
+                : List.of(successors.getOrDefault(listed, ""), listed);
+    }
+
+    /** Reads files, also under their later names, until one is damaged. Sending them instead would need an order, but renames form cycles. */
+    private Optional<String> firstDamaged(List<String> keys) throws IOException {
+        Set<String> seen = new HashSet<>();
+        for (String first : keys) {
+            for (String key = first;
+                    !key.isEmpty() && seen.add(key);
+                    key = unsent.get(key).getRenamedTo()) {
+                if (!renamed.contains(key) && !isReadableAt(key, unsent.get(key).getOffset(), Long.MAX_VALUE)) {
+                    return Optional.of(key);
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Lists and returns the entry of a key, if sending it would overwrite the copy of a damaged file that has been renamed. */
+    private Optional<Entry> holdBack(String key, Map<String, String> successors) throws IOException {
+        List<String> candidates = new ArrayList<>(listedSuccessors(key, successors));
+        String successor = successors.getOrDefault(key, key);
+        if (!successor.equals(key) && inBase(key).isPresent()) {
+            candidates.add(successor);
+        }
+        Optional<Entry> entry = candidates.isEmpty() || !target.knowsUnsent() ? Optional.empty() : find(key);
+        String damaged = entry.isEmpty() ? key : firstDamaged(candidates).orElse(key);
+        if (damaged.equals(key)) {
+            return Optional.empty();
+        }
+        list(kept(key, Cause.CAUSE_DAMAGED, damaged), 0);
+        return entry;
+    }
+
+    private static UnsentKey kept(String key, Cause cause, String successor) {
+        return UnsentKey.newBuilder()
+                .setKey(key)
+                .setCause(cause)
+                .setRenamedTo(successor)
+                .build();
+    }
+
+    private boolean isReadableAt(String key, long offset, long length) throws IOException {
         try (EntryReader reader = store.open(key, checkpoint).orElse(null)) {
             if (reader != null && offset < reader.entry().getSize()) {
                 reader.transferTo(
-                        offset,
-                        Math.min(PROBE_BYTES, reader.entry().getSize() - offset),
-                        OutputStream.nullOutputStream());
+                        offset, Math.min(length, reader.entry().getSize() - offset), OutputStream.nullOutputStream());
             }
             return true;
         } catch (MoorageException e) {
@@ -124,7 +186,7 @@ final class KeyTransfer {
     }
 
     /** Both names of a renamed file ask for this, in any order. */
-    private Optional<Entry> putRenamed(String key, String origin) throws IOException {
+    private Optional<Entry> putRenamed(String key, String origin, Map<String, String> successors) throws IOException {
         Lock lock = renaming.get(key);
         lock.lock();
         try {
@@ -132,8 +194,8 @@ final class KeyTransfer {
                 unsent.remove(key);
                 return find(key);
             }
-            Optional<Entry> now = put(key, inBase(origin));
-            if (now.isPresent() && !failed.contains(key)) {
+            Optional<Entry> now = put(key, inBase(origin), successors);
+            if (now.isPresent() && !failed.contains(key) && renamed.size() < MAX_RENAMED) {
                 renamed.add(key);
             }
             return now;
@@ -143,7 +205,11 @@ final class KeyTransfer {
     }
 
     /** Sends the checkpoint's entry of a key or lists it, and returns the entry. Does nothing if there is none. */
-    private Optional<Entry> put(String key, Optional<Entry> origin) throws IOException {
+    private Optional<Entry> put(String key, Optional<Entry> origin, Map<String, String> successors) throws IOException {
+        Optional<Entry> held = holdBack(key, successors);
+        if (held.isPresent()) {
+            return held;
+        }
         EntryReader opened;
         try {
             opened = store.open(key, checkpoint).orElse(null);
@@ -185,17 +251,12 @@ final class KeyTransfer {
         return Optional.of(entry);
     }
 
-    private void delete(String key, String successor) throws IOException {
+    /** Deletes a key at the target, unless its successor is unsent; "" stands for none. */
+    void delete(String key, String successor) throws IOException {
         Optional<Cause> obstacle =
                 successor.isEmpty() || renamed.contains(successor) ? Optional.empty() : whyUnsent(successor);
         if (obstacle.isPresent()) {
-            list(
-                    UnsentKey.newBuilder()
-                            .setKey(key)
-                            .setCause(obstacle.get())
-                            .setRenamedTo(successor)
-                            .build(),
-                    0);
+            unsent.addFormerName(kept(key, obstacle.get(), successor));
             return;
         }
         try {
@@ -213,7 +274,7 @@ final class KeyTransfer {
                 : unsent.causeOf(key).filter(cause -> entry.isPresent() || unsent.isListed(key));
     }
 
-    static UnsentKey refused(String key, KeyRefusedException refusal) {
+    private static UnsentKey refused(String key, KeyRefusedException refusal) {
         return UnsentKey.newBuilder()
                 .setKey(key)
                 .setCause(Cause.CAUSE_REFUSED)
@@ -250,7 +311,7 @@ final class KeyTransfer {
         if (version == 0) {
             throw new IOException(
                     UnsentKeys.describe(key) + "; " + unsent.toProto().getKeysCount()
-                            + " other keys are unsent too, so replication waits. Remove the cause; or change these files, remove spec.replicateTo and add it again");
+                            + " other keys are unsent too, so replication waits. Remove the cause; or save the target's copies of damaged files, change the unsent files, remove spec.replicateTo and add it again");
         }
         unsent.addUnlisted(key.getKey(), version);
     }

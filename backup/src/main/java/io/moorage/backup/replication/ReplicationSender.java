@@ -1,7 +1,6 @@
 package io.moorage.backup.replication;
 
 import io.moorage.backup.replication.ChangedKeys.ChangedKey;
-import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeReplication;
@@ -21,11 +20,11 @@ import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Iterator;
-import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import software.amazon.awssdk.core.exception.SdkException;
 
 /**
  * Sends a volume to the other site in rounds, as ZFS and Ceph RBD mirror snapshots.
@@ -51,6 +50,9 @@ public final class ReplicationSender {
 
     private static final int FEW_ENTRIES = 10;
     private static final Duration OLD = Duration.ofDays(7);
+
+    /** How long fsck waits for one call of {@link #send}, which finishes a long file however long that takes. */
+    private static final Duration MAX_BUSY = Duration.ofHours(1);
 
     private static final Duration MIN_RETRY_PAUSE = Duration.ofSeconds(20);
     /** The pause after attempts at unsent keys is at least their duration times this factor, because they delay the other keys. */
@@ -90,7 +92,7 @@ public final class ReplicationSender {
     private final VolumeReplication replication;
     private final ChangedKeys changes;
     private final BucketComparison comparison;
-    /** See {@link KeyTransfer}. Bounded as the hints of {@link ChangedKeys} are. */
+    /** See {@link KeyTransfer}. */
     private final Set<String> renamed = ConcurrentHashMap.newKeySet();
 
     private volatile long nextRetryNanos = System.nanoTime();
@@ -128,6 +130,24 @@ public final class ReplicationSender {
 
     /** Runs or continues one round. Does nothing unless the volume is a primary or is being demoted. */
     public SendResult send(ReplicationTarget target, SendPolicy policy) throws IOException, InterruptedException {
+        try {
+            return trySend(target, policy);
+        } catch (IOException | SdkException e) {
+            replication.update(own -> busyUntil(own, 0));
+            throw e;
+        }
+    }
+
+    /** Lets fsck tell a long round from replication that has stopped. */
+    private static ReplicationState busyUntil(ReplicationState own, long timeMs) {
+        return own.hasBucket()
+                ? own.toBuilder()
+                        .setBucket(own.getBucket().toBuilder().setBusyUntilMs(timeMs))
+                        .build()
+                : own;
+    }
+
+    private SendResult trySend(ReplicationTarget target, SendPolicy policy) throws IOException, InterruptedException {
         ReplicationState before = replication.read().getReplication();
         if (!RoleChanges.isSender(before)) {
             return SendResult.DONE;
@@ -164,7 +184,8 @@ public final class ReplicationSender {
                 return SendResult.SOURCE_EMPTIED;
             }
         }
-        ReplicationState restricted = WriteLeases.beforeSending(own);
+        ReplicationState restricted =
+                busyUntil(WriteLeases.beforeSending(own), System.currentTimeMillis() + MAX_BUSY.toMillis());
         return runRound(target, restricted.equals(own) ? own : replication.set(restricted), peer, isResumed);
     }
 
@@ -183,9 +204,19 @@ public final class ReplicationSender {
     }
 
     private static ReplicationState committed(ReplicationState own, SiteCheckpoint atTarget) {
-        SiteCheckpoint checkpoint =
-                UnsentKeys.copy(atTarget, own.getPending().toBuilder()).build();
-        return WriteLeases.commit(own.toBuilder(), checkpoint).clearPending().build();
+        SiteCheckpoint.Builder checkpoint = UnsentKeys.copy(atTarget, own.getPending().toBuilder());
+        boolean isRefused = atTarget.getUnsent().getKeysList().stream()
+                .anyMatch(key -> key.getCause() == UnsentKey.Cause.CAUSE_REFUSED);
+        if (isRefused && !own.hasBucket() && own.hasLease() && checkpoint.hasLease()) {
+            // A failover would lose the refused writes, so the lease keeps its start.
+            checkpoint.setLease(own.getLease().toBuilder()
+                    .setDurationMs(checkpoint.getLease().getDurationMs()));
+        }
+        return busyUntil(
+                WriteLeases.commit(own.toBuilder(), checkpoint.build())
+                        .clearPending()
+                        .build(),
+                System.currentTimeMillis());
     }
 
     /** Returns the duration of the next write lease, or 0. The first one waits until the target has caught up, or it would end at once. */
@@ -264,7 +295,8 @@ public final class ReplicationSender {
                 .map(common -> common.hasUnsent() ? common : own.getBase())
                 // It may have files that this site lacks and cannot name.
                 .filter(common -> !peer.getHasOwnWrites()
-                        || common.getUnsent().getUnlistedFirst().isEmpty())
+                        || (common.getUnsent().getUnlistedFirst().isEmpty()
+                                && !common.getUnsent().getHasLeftovers()))
                 .orElse(SiteCheckpoint.getDefaultInstance());
     }
 
@@ -279,17 +311,7 @@ public final class ReplicationSender {
                         .setBaseId(common.getId())
                         .setCheckpoint(UnsentKeys.copy(common, own.getPending().toBuilder())))
                 .build();
-        CallOptions pending = ChangedKeys.READ.withAsOfVersion(own.getPending().getVersion());
-        List<String> keptNames = peer.getBase().getUnsent().getKeysList().stream()
-                .filter(key -> !key.getRenamedTo().isEmpty())
-                .map(UnsentKey::getKey)
-                .toList();
-        ReplicationState session = target.begin(
-                begin,
-                key -> store.stat(key, pending)
-                                .filter(KeyTransfer::isReplicated)
-                                .isPresent()
-                        || keptNames.contains(key));
+        ReplicationState session = target.begin(begin);
         // During a full copy, the former base, lease and comparisons say nothing about this target.
         ReplicationState sending = session.getIncoming().getBaseId() == 0 && own.hasBase()
                 ? replication.set(noteKind(
@@ -303,6 +325,9 @@ public final class ReplicationSender {
             return SendResult.MORE;
         }
         retryUnsent(transfer);
+        if (target instanceof BucketMirror bucket) {
+            transfer.deleteLeftovers(bucket);
+        }
         Optional<BucketComparison.Findings> findings = comparison.findings();
         ReplicationState.Builder mended = sending.toBuilder();
         if (findings.isPresent() && target instanceof BucketMirror mirror) {

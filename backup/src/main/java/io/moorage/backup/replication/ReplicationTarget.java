@@ -8,7 +8,6 @@ import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
 import java.io.IOException;
-import java.util.function.Predicate;
 
 /** The copy of a volume at the other site. {@link #put} and {@link #delete} are called by several threads. */
 public interface ReplicationTarget extends AutoCloseable {
@@ -32,10 +31,9 @@ public interface ReplicationTarget extends AutoCloseable {
     /**
      * Begins or resumes a round.
      *
-     * @param isWanted whether the round's checkpoint has an entry for a key. Before a full copy, the target deletes at least all others
      * @return the target's state, which the other methods take as {@code session}. Its incoming round says where to continue
      */
-    ReplicationState begin(BeginRound begin, Predicate<String> isWanted) throws IOException;
+    ReplicationState begin(BeginRound begin) throws IOException;
 
     /** Whether the target can store an entry. Depends on the entry alone. */
     boolean canStore(Entry entry);
@@ -58,6 +56,11 @@ public interface ReplicationTarget extends AutoCloseable {
     /** Whether the target may commit a checkpoint with unsent keys. Valid after {@link #greet}. */
     default boolean knowsUnsent() {
         return true;
+    }
+
+    /** Whether the target is a standby that is too old to keep the times and exact locks of entries. Valid after {@link #greet}. */
+    default boolean losesOriginals() {
+        return false;
     }
 
     /** Returns why some objects lack their tags; "" if none does. Valid after {@link #greet}. */

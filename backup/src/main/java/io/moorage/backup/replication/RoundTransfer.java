@@ -133,7 +133,8 @@ final class RoundTransfer {
                     next = entry.getKey();
                     break;
                 }
-                if (KeyTransfer.changedAt(entry) >= range.getUnlistedSince()) {
+                if (KeyTransfer.changedAt(entry) >= range.getUnlistedSince()
+                        && KeyTransfer.changedAt(entry) <= range.getUnlistedUntil()) {
                     batch.add(ChangedKey.of(entry));
                     bytes += entry.getSize();
                 }
@@ -147,6 +148,21 @@ final class RoundTransfer {
     void resend(List<ChangedKey> keys) throws IOException, InterruptedException {
         for (Iterator<ChangedKey> rest = keys.iterator(); rest.hasNext(); ) {
             sendBatch(rest, BATCH_KEYS, false);
+        }
+    }
+
+    /** Deletes the volume's own objects that have no entry, unless one of them may be the earlier copy of an unsent file. */
+    void deleteLeftovers(BucketMirror bucket) throws IOException {
+        noteUnsent();
+        if (UnsentKeys.hasOnlyLeftovers(round.getCheckpoint())) {
+            bucket.advance(session, round.build());
+            for (Iterator<String> keys = bucket.ownKeys().iterator(); keys.hasNext(); ) {
+                String key = keys.next();
+                if (!accountsFor(key)) {
+                    transfer.delete(key, "");
+                }
+            }
+            transfer.unsent.clearLeftovers();
         }
     }
 

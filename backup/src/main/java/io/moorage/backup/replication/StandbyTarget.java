@@ -18,7 +18,6 @@ import io.moorage.protocol.v1.StandbyResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
-import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 
@@ -42,6 +41,7 @@ public final class StandbyTarget implements ReplicationTarget {
     private volatile boolean knowsPosixFields;
     private volatile boolean knowsHardLinks;
     private volatile boolean knowsUnsent;
+    private volatile boolean losesOriginals;
     private boolean refusesBase;
 
     public StandbyTarget(Transport transport) {
@@ -60,18 +60,24 @@ public final class StandbyTarget implements ReplicationTarget {
         knowsPosixFields = response.getKnowsPosixFields();
         knowsHardLinks = response.getKnowsHardLinks();
         knowsUnsent = response.getKnowsUnsent();
+        losesOriginals = !response.getKeepsOriginals();
         refusesBase = response.getRefusesBase();
         return response.getState();
     }
 
     @Override
-    public ReplicationState begin(BeginRound begin, Predicate<String> isWanted) throws IOException {
+    public ReplicationState begin(BeginRound begin) throws IOException {
         return call(StandbyRequest.newBuilder().setBegin(begin)).getState();
     }
 
     @Override
     public boolean knowsUnsent() {
         return knowsUnsent;
+    }
+
+    @Override
+    public boolean losesOriginals() {
+        return losesOriginals;
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.replication.RoleChanges;
 import io.moorage.client.replication.UnsentKeys;
+import io.moorage.client.replication.WriteLeases;
 import io.moorage.objectstore.TargetLocation;
 import io.moorage.objectstore.TargetLocation.Credential;
 import io.moorage.protocol.Pace;
@@ -47,6 +48,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 /** Replicates to buckets that behave like those of Amazon, R2, B2 and MinIO. */
 class BucketMirrorTest {
     private static final int IN_PARTS = (8 << 20) + 1;
+    private static final Precondition ALWAYS = Precondition.getDefaultInstance();
 
     @RegisterExtension
     static final OneNodeCluster CLUSTER = new OneNodeCluster();
@@ -115,6 +117,25 @@ class BucketMirrorTest {
         }
     }
 
+    private void compareTwoDaysLater() throws Exception {
+        bucket.now = bucket.now.plus(Duration.ofDays(2));
+        put("passing", 1, "");
+        volume.delete("passing", ALWAYS, CallOptions.DEFAULT);
+        send();
+        compare(Instant.now());
+        bucket.now = bucket.now.plusSeconds(1);
+    }
+
+    private ReplicationSender compare(Instant now) throws Exception {
+        ReplicationSender sender = new ReplicationSender(CLUSTER.client(), volume.volume());
+        try (BucketMirror mirror = mirror();
+                BucketReader reader = new BucketReader(connect(), "bucket", Pace.UNLIMITED)) {
+            sender.comparison().step(reader, () -> now);
+            sender.send(mirror, new SendPolicy(true, 0));
+        }
+        return sender;
+    }
+
     private void forceFullCopy() {
         volume.replication().update(own -> own.toBuilder().clearBase().build());
     }
@@ -141,6 +162,7 @@ class BucketMirrorTest {
         send();
         assertThat(bucket.uploads).isEmpty();
 
+        compareTwoDaysLater();
         volume.delete("large", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
         bucket.uploads.put("abandoned", new Stored("gone", ""));
         forceFullCopy();
@@ -225,17 +247,60 @@ class BucketMirrorTest {
     }
 
     @Test
+    void formerNamesOutliveAFullCopyAndForeignObjectsOutliveTheirDeletion() throws Exception {
+        int files = UnsentKeys.MAX_KEYS / 5 + 2;
+        for (int i = 0; i < files; i++) {
+            put("old" + i, 1, "");
+        }
+        send();
+        compareTwoDaysLater();
+        assertThat(bucket.requests)
+                .as("the listing suffices for old objects")
+                .noneMatch(request ->
+                        request.method().equals("HEAD") && request.path().contains("old"));
+        bucket.add("foreign");
+        String skipped = "x".repeat(1025);
+        for (int i = 0; i < files; i++) {
+            volume.rename("old" + i, skipped + i, ALWAYS, ALWAYS, CallOptions.DEFAULT);
+        }
+        send();
+        forceFullCopy();
+        send();
+        assertThat(bucket.objects).hasSize(files + 3);
+
+        for (int i = 0; i < files; i++) {
+            volume.delete(skipped + i, ALWAYS, CallOptions.DEFAULT);
+        }
+        assertThat(send()).isEqualTo(Shortfall.NONE);
+        assertThat(bucket.objects).containsOnlyKeys(BucketMirror.MARKER, "foreign", "z");
+    }
+
+    @Test
+    void renamesBeyondTheMemoryForHintsHaveSuccessors() throws Exception {
+        put("log", 2, "");
+        send();
+        long from = volume.replication().read().getReplication().getBase().getVersion();
+        volume.rename("z", "a", ALWAYS, ALWAYS, CallOptions.DEFAULT);
+        volume.rename("log", "log.1", ALWAYS, ALWAYS, CallOptions.DEFAULT);
+        put("log", 3, "");
+        long to = volume.replication()
+                .update(own ->
+                        own.toBuilder().setPending(WriteLeases.newCheckpoint(0)).build())
+                .getPending()
+                .getVersion();
+        assertThat(new ChangedKeys(volume, CLUSTER.client().kv(volume.volume()), 1).between(from, to, ""))
+                .toIterable()
+                .map(key -> key.key() + ">" + key.successor())
+                .containsExactly("a>", "log>log.1", "log.1>", "z>a");
+    }
+
+    @Test
     void comparisonMendsLostObjectsAndKeepsForeignOnes() throws Exception {
         send();
         bucket.objects.remove("z");
         bucket.add("foreign");
         Instant now = Instant.now();
-        ReplicationSender sender = new ReplicationSender(CLUSTER.client(), volume.volume());
-        try (BucketMirror mirror = mirror();
-                BucketReader reader = new BucketReader(connect(), "bucket", Pace.UNLIMITED)) {
-            sender.comparison().step(reader, () -> now);
-            sender.send(mirror, new SendPolicy(true, 0));
-        }
+        ReplicationSender sender = compare(now);
         assertThat(bucket.objects).containsKeys("z", "foreign");
         BucketScan scan =
                 volume.replication().read().getReplication().getBucket().getLast();
@@ -276,7 +341,7 @@ class BucketMirrorTest {
                     .setSender(ReplicationState.newBuilder().setLineage(1))
                     .setRound(ReplicationRound.newBuilder().setBaseId(1))
                     .build();
-            ReplicationState session = mirror.begin(begin, key -> true);
+            ReplicationState session = mirror.begin(begin);
             mirror.passBatch(session, begin.getRound());
             mirror.commit(session, begin.getRound());
         }

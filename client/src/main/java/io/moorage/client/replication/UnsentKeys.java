@@ -9,6 +9,7 @@ import io.moorage.protocol.v1.UnsentKey;
 import io.moorage.protocol.v1.UnsentKey.Cause;
 import io.moorage.protocol.v1.UnsentList;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.NullMarked;
  * <ul>
  *   <li>Skipped entries are only counted, because the entry itself shows that it is skipped.
  *   <li>Damaged files widen a range of keys, which is sent again when the list has room.
+ *   <li>Former names of unsent files stay at the target as leftovers, of which the list only says that they exist.
  *   <li>Refusals stop the replication, because so many are not the fault of single keys.
  * </ul>
  *
@@ -48,6 +50,15 @@ public final class UnsentKeys {
 
     /** Returns how many keys the target of a checkpoint lacks at least; 0 if and only if it is complete. */
     public static long count(SiteCheckpoint checkpoint) {
+        return hasOnlyLeftovers(checkpoint) ? 1 : countKeys(checkpoint);
+    }
+
+    /** Whether the target has leftovers, and none of them can be the earlier copy of an unsent file. */
+    public static boolean hasOnlyLeftovers(SiteCheckpoint checkpoint) {
+        return checkpoint.getUnsent().getHasLeftovers() && countKeys(checkpoint) == 0;
+    }
+
+    private static long countKeys(SiteCheckpoint checkpoint) {
         UnsentList list = checkpoint.getUnsent();
         return checkpoint.getSkippedEntries()
                 + list.getKeysList().stream().filter(UnsentKeys::isRetried).count()
@@ -69,6 +80,9 @@ public final class UnsentKeys {
             lines.add("more files from " + quote(list.getUnlistedFirst()) + " to " + quote(list.getUnlistedLast())
                     + " are damaged");
         }
+        if (list.getHasLeftovers()) {
+            lines.add("the target may keep more keys that the volume has renamed or deleted");
+        }
         return lines;
     }
 
@@ -86,9 +100,26 @@ public final class UnsentKeys {
 
     /** Lists a key as the one with the newest attempt. Returns false if the list has no room for it. */
     public synchronized boolean add(UnsentKey key) {
-        boolean isKeptName =
-                key.getCause() == Cause.CAUSE_DAMAGED && !key.getRenamedTo().isEmpty();
-        if (keys.remove(key.getKey()) == null && !hasRoomFor(isKeptName ? Cause.CAUSE_REFUSED : key.getCause())) {
+        return add(key, key.getRenamedTo().isEmpty() ? limitOf(key.getCause()) : MAX_KEYS);
+    }
+
+    /** Lists a deleted key that stays at the target, or makes it a leftover. Leaves room for narrowing the range, which it may await. */
+    public synchronized void addFormerName(UnsentKey key) {
+        keys.remove(key.getKey());
+        List<UnsentKey> names = keys.values().stream()
+                .filter(each -> !each.getRenamedTo().isEmpty())
+                .toList();
+        if (!hasRoom(names, MAX_KEYS / 2) || !add(key, MAX_KEYS * 9 / 10)) {
+            rest.setHasLeftovers(true);
+        }
+    }
+
+    public synchronized void clearLeftovers() {
+        rest.clearHasLeftovers();
+    }
+
+    private boolean add(UnsentKey key, int limit) {
+        if (keys.remove(key.getKey()) == null && !hasRoom(keys.values(), limit)) {
             return false;
         }
         long details = keys.values().stream()
@@ -100,14 +131,17 @@ public final class UnsentKeys {
     }
 
     /** Causes that can do without the list leave room for those that cannot. */
-    private boolean hasRoomFor(Cause cause) {
-        int limit = switch (cause) {
+    private static int limitOf(Cause cause) {
+        return switch (cause) {
             case CAUSE_SKIPPED -> MAX_KEYS / 5;
             case CAUSE_DAMAGED -> MAX_KEYS * 3 / 4;
             default -> MAX_KEYS;
         };
-        return keys.size() < limit
-                && keys.values().stream().mapToInt(UnsentKey::getSerializedSize).sum() < limit * MEAN_BYTES_PER_KEY;
+    }
+
+    private static boolean hasRoom(Collection<UnsentKey> listed, int limit) {
+        return listed.size() < limit
+                && listed.stream().mapToInt(UnsentKey::getSerializedSize).sum() < limit * MEAN_BYTES_PER_KEY;
     }
 
     /** Widens the range by a damaged file, which was last changed at this version. */
@@ -115,18 +149,19 @@ public final class UnsentKeys {
         boolean isFirst = rest.getUnlistedFirst().isEmpty();
         rest.setUnlistedFirst(isFirst ? key : Comparators.min(key, rest.getUnlistedFirst(), StoreLimits.KEY_ORDER))
                 .setUnlistedLast(Comparators.max(key, rest.getUnlistedLast(), StoreLimits.KEY_ORDER))
+                .setUnlistedUntil(Math.max(version, rest.getUnlistedUntil()))
                 .setUnlistedSince(isFirst ? version : Math.min(version, rest.getUnlistedSince()));
     }
 
     /** Whether there is a range, and the list has room for more of its files. */
     public synchronized boolean canNarrowRange() {
-        return !rest.getUnlistedFirst().isEmpty() && hasRoomFor(Cause.CAUSE_DAMAGED);
+        return !rest.getUnlistedFirst().isEmpty() && hasRoom(keys.values(), limitOf(Cause.CAUSE_DAMAGED));
     }
 
     /** Lets the range begin at a later key; "" removes it. */
     public synchronized void narrowRange(String first) {
         if (first.isEmpty() || StoreLimits.KEY_ORDER.compare(first, rest.getUnlistedLast()) > 0) {
-            rest.clearUnlistedFirst().clearUnlistedLast().clearUnlistedSince();
+            rest.clearUnlistedFirst().clearUnlistedLast().clearUnlistedSince().clearUnlistedUntil();
         } else {
             rest.setUnlistedFirst(first);
         }
@@ -134,6 +169,11 @@ public final class UnsentKeys {
 
     public synchronized void remove(String key) {
         keys.remove(key);
+    }
+
+    /** Returns the default instance if the key is not listed. */
+    public synchronized UnsentKey get(String key) {
+        return keys.getOrDefault(key, UnsentKey.getDefaultInstance());
     }
 
     public synchronized boolean isListed(String key) {

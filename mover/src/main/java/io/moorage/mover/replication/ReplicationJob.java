@@ -58,6 +58,7 @@ public final class ReplicationJob implements Job {
     private @Nullable ReplicationTarget target;
 
     private volatile String tagsRefusal = "";
+    private volatile boolean losesOriginals;
     private volatile @Nullable ReplicationProblem problem;
 
     public ReplicationJob(AssignedCluster cluster, JobSpec spec) {
@@ -120,6 +121,7 @@ public final class ReplicationJob implements Job {
             throw new IOException(reason);
         }
         tagsRefusal = target == null ? "" : target.tagsRefusal();
+        losesOriginals = target != null && target.losesOriginals();
         ReplicationProblem obstacle = explain(result);
         problem = obstacle;
         if (result == SendResult.MORE) {
@@ -159,7 +161,7 @@ public final class ReplicationJob implements Job {
     public void describe(JobStatus.Builder status) {
         ReplicationResult.Builder result = role.result().toBuilder();
         Optional.ofNullable(problem).ifPresent(result::setSendProblem);
-        result.setTagsRefusal(tagsRefusal);
+        result.setTagsRefusal(tagsRefusal).setLosesOriginals(losesOriginals);
         long done = roundBytes.get();
         status.setOwner(spec.getOwner())
                 .setVolume(spec.getReplication().getVolume().getName())

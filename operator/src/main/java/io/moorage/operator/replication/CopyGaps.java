@@ -21,6 +21,12 @@ final class CopyGaps {
         if (UnsentKeys.count(base) == 0) {
             return Optional.empty();
         }
+        if (UnsentKeys.hasOnlyLeftovers(base)) {
+            return Optional.of(
+                    new Explanation(
+                            "FormerNamesRemain",
+                            "the target has all files now, but also the former names of files that were renamed while they could not be sent. To delete those names, remove spec.replicateTo and add it again"));
+        }
         String lack = "the target lacks " + summary(base) + ". All other entries are sent. ";
         UnsentKey.Cause cause = first(base)
                 .map(UnsentKey::getCause)
@@ -90,6 +96,9 @@ final class CopyGaps {
     }
 
     private static String summary(SiteCheckpoint checkpoint) {
+        if (UnsentKeys.hasOnlyLeftovers(checkpoint)) {
+            return "the deletion of the former names of renamed files";
+        }
         long count = UnsentKeys.count(checkpoint);
         return (checkpoint.getUnsent().getUnlistedFirst().isEmpty() ? "" : "at least ")
                 + count

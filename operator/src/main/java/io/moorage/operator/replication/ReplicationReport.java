@@ -37,6 +37,8 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
             "Following", "the volume is a read-only copy; status.replication.checkpointTime says how recent");
     /** Some stores have no tags, so this is no problem that should raise an alert for ever. */
     private static final String WITHOUT_TAGS = "SendingWithoutTags";
+
+    private static final String WITHOUT_TIMES = "SendingWithoutTimes";
     /** Reasons that are steps of a first copy or of a switch. */
     private static final Set<String> TRANSIENT =
             Set.of("Connecting", "FirstCopy", "CatchingUp", "Demoting", "Demoted", "Resyncing", "Promoting");
@@ -123,7 +125,10 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
                 new StatusConditions(status.conditions(), resource.getMetadata().getGeneration(), Instant.now());
         conditions.set(
                 CONDITION,
-                why.equals(SENDING) || why.equals(FOLLOWING) || why.reason().equals(WITHOUT_TAGS),
+                why.equals(SENDING)
+                        || why.equals(FOLLOWING)
+                        || why.reason().equals(WITHOUT_TAGS)
+                        || why.reason().equals(WITHOUT_TIMES),
                 why);
         return VolumeStatusBuilder.builder(status)
                 .replication(replication)
@@ -139,6 +144,7 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
                     "MaxLagExceeded",
                     "the volume is read-only until the other site has caught up. If that site is lost and will not be promoted, remove spec.replicateTo.maxLag"
                             + problem(job.getSendProblem())
+                                    .or(() -> CopyGaps.unsent(state.getBase()))
                                     .map(problem -> ". Cause: " + problem.message())
                                     .orElse(""));
         }
@@ -210,6 +216,11 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
             return new Explanation(
                     "CatchingUp",
                     "spec.replicateTo.maxLag is not in force until the lag is below half of it, and all storage nodes are upgraded");
+        }
+        if (state.hasBase() && job.getLosesOriginals()) {
+            return new Explanation(
+                    WITHOUT_TIMES,
+                    "the standby follows this volume, but gives files the time of their arrival and its own default retention. Upgrade that site to store format 18. To correct the files that it has by then, remove spec.replicateTo and add it again");
         }
         return state.hasBase()
                 ? (job.getTagsRefusal().isEmpty() ? SENDING : withoutTags(job.getTagsRefusal()))

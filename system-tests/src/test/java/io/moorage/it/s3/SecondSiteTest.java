@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.common.io.CountingInputStream;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.backup.replication.BucketMirror;
+import io.moorage.backup.replication.BucketReader;
 import io.moorage.backup.replication.ReplicationSender;
 import io.moorage.backup.replication.ReplicationSender.SendPolicy;
 import io.moorage.backup.replication.ReplicationSender.SendResult;
@@ -24,6 +25,7 @@ import io.moorage.it.TestUsers;
 import io.moorage.objectstore.TargetLocation;
 import io.moorage.objectstore.TargetLocation.Credential;
 import io.moorage.protocol.FileModes;
+import io.moorage.protocol.Pace;
 import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Entry;
@@ -47,6 +49,8 @@ import java.io.InputStream;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -497,6 +501,13 @@ class SecondSiteTest {
             sender(a).send(mirror, ANY_LAG);
             assertThat(state(a).getBase().getSkippedEntries()).isEqualTo(1);
             assertThat(bucket.stat("large", CALL)).isEmpty();
+
+            ReplicationSender comparing = sender(a);
+            try (BucketReader reader = new BucketReader(location.openS3(), name(bucket), Pace.UNLIMITED)) {
+                comparing.comparison().step(reader, InstantSource.fixed(Instant.now()));
+            }
+            a.delete("../outside", ALWAYS, CALL);
+            comparing.send(mirror, ANY_LAG);
 
             a.replication().update(own -> own.toBuilder().clearBase().build());
             a.delete("a page+", ALWAYS, CALL);

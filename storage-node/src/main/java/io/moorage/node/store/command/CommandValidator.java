@@ -35,6 +35,9 @@ import java.util.regex.Pattern;
 
 /** Checks the arguments of a command, as far as that is possible without the state. */
 public final class CommandValidator {
+    /** Has room for a full list of unsent keys in each checkpoint. More than 8 KiB need store format 18. */
+    private static final int MAX_REPLICATION_BYTES = 128 << 10;
+
     private static final Pattern VOLUME_NAME =
             Pattern.compile("(?=.{1,63}$)[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*");
 
@@ -415,8 +418,8 @@ public final class CommandValidator {
     }
 
     private static void checkReplication(ReplicationState state) {
-        if (state.getSerializedSize() > StoreLimits.MAX_METADATA_BYTES) {
-            throw tooLarge("the replication state", state.getSerializedSize(), "bytes", StoreLimits.MAX_METADATA_BYTES);
+        if (state.getSerializedSize() > MAX_REPLICATION_BYTES) {
+            throw tooLarge("the replication state", state.getSerializedSize(), "bytes", MAX_REPLICATION_BYTES);
         }
     }
 

@@ -68,6 +68,18 @@ class RequiredFormatTest {
     }
 
     @Test
+    void longListOfUnsentKeysNeedsFormat18() {
+        Command.Builder command = Command.newBuilder();
+        command.getSetReplicationBuilder()
+                .getStateBuilder()
+                .getBaseBuilder()
+                .getUnsentBuilder()
+                .addKeysBuilder()
+                .setKey("k".repeat(8192));
+        assertThat(requiredFormat(command.build())).isEqualTo(18);
+    }
+
+    @Test
     void commandsOnEarlierStatesNeedFormat5() {
         assertThat(Stream.of(
                         Command.newBuilder().setCopyAsOf(CopyAsOf.getDefaultInstance()),
