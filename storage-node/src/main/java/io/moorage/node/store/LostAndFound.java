@@ -11,10 +11,13 @@ import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.record.ExtentRecord;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.FileModes;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentForm;
+import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Tombstone;
 import io.moorage.protocol.v1.Volume;
 import java.util.ArrayList;
@@ -27,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records the losses of a salvage that belong to no known file. Each becomes a <em>note</em>: a file with {@link LostContent} at the top of
- * its volume, whose name describes the loss. So every list of unreadable files shows it, until the owner deletes it.
+ * its volume, whose name describes the loss. So every list of unreadable files shows it, until the owner deletes it. In a mountable volume,
+ * notes that name files are in a directory that only root can read, because the names may come from private directories.
  *
  * <p>Notes also refer to the extents of lost records, with a length of 0. That keeps these from being freed, and reveals none of their
  * bytes. Not thread-safe.
@@ -242,6 +246,27 @@ public final class LostAndFound {
             held.clear();
         }
 
+        /** Creates the directory as an implied one, which disappears with its last note. Returns its key. */
+        private String privateDirectory() {
+            String name = PREFIX + position.index() + "/";
+            byte[] key = Keys.entry(volume.id, Keys.utf8(name));
+            if (store.get(Family.HEAD, key) == null) {
+                Entry.Builder directory = Entry.newBuilder()
+                        .setKind(EntryKind.ENTRY_KIND_DIRECTORY)
+                        .setImplied(true)
+                        .setVersion(position.version())
+                        .setCreatedAtMs(position.timeMs())
+                        .setPosix(PosixFields.newBuilder().setMode(FileModes.DIRECTORY | 0700));
+                FileFields.touch(directory, position.timeMs());
+                store.put(
+                        Family.HEAD,
+                        key,
+                        directory.setModifiedAtMs(position.timeMs()).build().toByteArray());
+                CurrentEntries.count(volume, Keys.utf8(name), 1, 0);
+            }
+            return name;
+        }
+
         private void put(String text, @Nullable Note range) {
             Extent marker = LostContent.extent(position, ++written);
             Entry.Builder entry = LostContent.in(Entry.newBuilder(), marker).toBuilder()
@@ -258,7 +283,9 @@ public final class LostAndFound {
                 put(text, range);
                 return;
             }
-            byte[] key = Keys.utf8(PREFIX + position.index() + "." + written + ": " + text);
+            boolean isPrivate = volume.tree != null && range != null && !(range.from + range.to).isEmpty();
+            byte[] key = Keys.utf8(
+                    (isPrivate ? privateDirectory() : "") + PREFIX + position.index() + "." + written + ": " + text);
             store.put(Family.DATA, ReferenceRepair.key(volume.id, marker), LostContent.MARKER);
             store.put(Family.HEAD, Keys.entry(volume.id, key), entry.build().toByteArray());
             volume.storedBytes += marker.getStoredLength();

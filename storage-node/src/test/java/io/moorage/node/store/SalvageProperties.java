@@ -29,6 +29,7 @@ import io.moorage.protocol.DataKey;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.SystemFiles;
+import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.BuildTree;
 import io.moorage.protocol.v1.ChangeRetention;
@@ -465,6 +466,9 @@ class SalvageProperties {
             try (StoreView view = store.view()) {
                 for (Volume volume : live(view)) {
                     long id = volume.getId();
+                    if (volume.hasTree()) {
+                        assertOnlyRootSeesLostNames(TreeStore.entries(view, id, 0));
+                    }
                     TreeStore.entries(view, id, 0).forEach((key, entry) -> {
                         if (isUnreadable(view, id, entry) && !key.startsWith("held/")) {
                             Result appended = apply(
@@ -492,6 +496,19 @@ class SalvageProperties {
             }
             apply(store, 0, SingleVolume.sweep(1000));
             assertConsistent(store);
+        }
+
+        private static void assertOnlyRootSeesLostNames(Map<String, Entry> entries) {
+            for (String key : entries.keySet()) {
+                if (key.startsWith(LostAndFound.PREFIX) && (key.contains("%2F") || key.contains("a file named"))) {
+                    assertThat(entries.get(TreePaths.parent(key)))
+                            .as(key)
+                            .extracting(Entry::getPosix)
+                            .matches(fields -> fields.getFileId() > 0
+                                    && fields.getUid() == 0
+                                    && (fields.getMode() & 0777) == 0700);
+                }
+            }
         }
 
         private void assertConsistent(GroupStore store) {
