@@ -5,7 +5,6 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.assignment.StoreLocations;
@@ -15,6 +14,7 @@ import io.moorage.mover.upkeep.ColdWork;
 import io.moorage.mover.upkeep.ExtentWork;
 import io.moorage.mover.upkeep.LifecycleWork;
 import io.moorage.mover.upkeep.MigrationWork;
+import io.moorage.mover.upkeep.OwnershipWork;
 import io.moorage.mover.upkeep.SurveyJob;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -149,15 +149,7 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
                             new MigrationWork(cluster),
                             present.cold,
                             new LifecycleWork(cluster, registry),
-                            // Records the residence before the first copy is made, and takes a confirmation.
-                            (view, found) -> {
-                                if (view.snapshot()
-                                        .systemGroup()
-                                        .flatMap(GroupSnapshot::leader)
-                                        .isPresent()) {
-                                    cluster.ownership().doubt();
-                                }
-                            })));
+                            new OwnershipWork(cluster))));
         } else if (!former.equals(cluster.freshUpkeep())) {
             runner.wake(SurveyJob.ID);
         }

@@ -100,13 +100,6 @@ public final class BackupJob extends RepositoryJob {
 
     private void begin(JobSpec wanted) throws IOException {
         BackupWork work = wanted.getBackup();
-        // The backups of a copy would count in the original's retention, and displace its backups.
-        Optional<String> doubt = work.getSchedule().isEmpty()
-                ? Optional.empty()
-                : cluster.ownership().doubt();
-        if (doubt.isPresent()) {
-            throw new IOException("scheduled backups wait: " + doubt.get());
-        }
         VolumeStore store = cluster.client().store(AssignedCluster.volume(work.getVolume()));
         Repository repository = open(
                 work.getExpectsRepository() || hasOpened ? Repository.Access.EXTEND : Repository.Access.APPEND,
@@ -145,8 +138,16 @@ public final class BackupJob extends RepositoryJob {
     private void finish(Attempt attempt) throws IOException {
         BackupWork work = attempt.spec.getBackup();
         BackupResult.Builder result = attempt.result();
+        String schedule =
+                work.getSchedule().isEmpty() || cluster.ownership().doubt().isEmpty()
+                        ? work.getSchedule()
+                        : BackupTags.scheduleOfCopy(
+                                work.getSchedule(), cluster.ownership().residenceId());
         StoredBackup backup = attempt.copy.finish(
-                attempt.time, work.getCluster(), work.getResources(), BackupTags.of(attempt.spec, result.build()));
+                attempt.time,
+                work.getCluster(),
+                work.getResources(),
+                BackupTags.of(attempt.spec, schedule, result.build()));
         // The last missing files are counted when the trees are written.
         stored = attempt.result().setId(backup.id()).build();
     }

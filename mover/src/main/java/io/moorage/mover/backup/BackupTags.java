@@ -31,7 +31,12 @@ final class BackupTags {
 
     private BackupTags() {}
 
-    static List<String> of(JobSpec spec, BackupResult result) {
+    /** Names the schedule of a cluster that may be a copy, so that its backups do not count in the original's retention. */
+    static String scheduleOfCopy(String schedule, String residence) {
+        return schedule + "@" + residence;
+    }
+
+    static List<String> of(JobSpec spec, String schedule, BackupResult result) {
         BackupWork work = spec.getBackup();
         List<String> tags = new ArrayList<>(List.of(
                 StoredBackup.VERSION + "=" + result.getVersion(),
@@ -40,8 +45,8 @@ final class BackupTags {
                 VolumeBackup.ENTRIES + "=" + result.getEntries(),
                 VolumeBackup.BYTES + "=" + result.getLogicalBytes(),
                 COPIED + "=" + result.getCopiedBytes()));
-        if (!work.getSchedule().isEmpty()) {
-            tags.add(SCHEDULE + "=" + work.getSchedule());
+        if (!schedule.isEmpty()) {
+            tags.add(SCHEDULE + "=" + schedule);
         }
         if (work.getEncrypted()) {
             tags.add(VolumeBackup.ENCRYPTED + "=true");

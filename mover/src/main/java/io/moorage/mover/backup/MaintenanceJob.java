@@ -116,7 +116,14 @@ public final class MaintenanceJob extends RepositoryJob {
         } catch (RetainedException refusal) {
             return withoutDeleting(refusal, work);
         }
-        List<StoredBackup> scheduled = BackupTags.tagged(repository.backups(), BackupTags.SCHEDULE, work.getSchedule());
+        Set<String> names = Set.of(
+                work.getSchedule(),
+                BackupTags.scheduleOfCopy(
+                        work.getSchedule(), cluster.ownership().residenceId()));
+        List<StoredBackup> scheduled = repository.backups().stream()
+                .filter(backup ->
+                        backup.tag(BackupTags.SCHEDULE).filter(names::contains).isPresent())
+                .toList();
         Set<StoredBackup> expired = new HashSet<>();
         for (String uid : work.getVolumeUidsList()) {
             expired.addAll(expired(

@@ -1,16 +1,20 @@
 package io.moorage.mover.ownership;
 
+import com.google.common.base.Splitter;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.ObjectStore;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ClusterResource;
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -39,6 +43,8 @@ import org.slf4j.LoggerFactory;
  *       is a twin's. A mover whose mark was removed writes a new one, so twins that both run notice each other, even if their machines look alike.
  * </ul>
  *
+ * <p>File times and the names of disks are weak signs, which an original can show too. They hold back deletions, but not replication.
+ *
  * <p>The doubt lasts until the owner confirms with a code. The code depends on the signs, so a copied confirmation confirms nothing.
  * Thread-safe, with one caller of {@link #visit} at a time. No lock is held while a cold store is called.
  */
@@ -48,14 +54,42 @@ public final class SoleOwnership {
     private static final int MAX_MARKS = 1000;
     private static final Pattern MARK = Pattern.compile("[0-9a-f]{16}");
 
+    /** Is recorded in place of the disks by a cluster that cannot prove its past, so that later copies of it are recognized. */
+    private static final String UNPROVEN = "unproven";
+
+    private enum Evidence {
+        /** The record cannot be read. */
+        UNKNOWN,
+        WEAK,
+        STRONG
+    }
+
+    private record Doubt(Evidence evidence, String text) {}
+
     /**
      * What a cluster has recorded.
      *
      * @param lineage is equal in a cluster and its copies
      * @param version 0 before the first record
+     * @param residence the id and then the disks, separated by spaces
      * @param marks oldest first
      */
-    record Deed(String lineage, long createdAtMs, long version, String residence, List<String> marks) {}
+    record Deed(String lineage, long createdAtMs, long version, String residence, List<String> marks) {
+        boolean namesAnotherThan(Residence here) {
+            return version > 0 && !words().get(0).equals(here.id());
+        }
+
+        /** One disk in common is enough, because disks are added to an array and replaced in it. */
+        boolean proves(Residence here) {
+            return version == 0
+                    ? here.sinceMs() <= createdAtMs
+                    : !namesAnotherThan(here) && (words().size() == 1 || !Collections.disjoint(words(), here.disks()));
+        }
+
+        private List<String> words() {
+            return Splitter.on(' ').splitToList(residence);
+        }
+    }
 
     /** The cluster's own data. */
     interface Ledger {
@@ -69,6 +103,7 @@ public final class SoleOwnership {
 
     private final Ledger ledger;
     private final Supplier<ClusterResource> resource;
+    private final @Nullable Path directory;
     private final RandomGenerator random;
 
     /** By cold store, the marks of twins. */
@@ -83,22 +118,51 @@ public final class SoleOwnership {
 
     private String loggedCode = "";
 
-    SoleOwnership(Ledger ledger, Supplier<ClusterResource> resource, RandomGenerator random) {
+    /** Whether a job has asked. A cluster that stores nothing elsewhere needs no confirmation. */
+    private boolean isAsked;
+
+    SoleOwnership(Ledger ledger, Supplier<ClusterResource> resource, @Nullable Path directory, RandomGenerator random) {
         this.ledger = ledger;
         this.resource = resource;
+        this.directory = directory;
         this.random = random;
     }
 
     /** The directory has the data directories of a local cluster's nodes, and is null on Kubernetes. */
     public static SoleOwnership of(MoorageClient client, Supplier<ClusterResource> resource, @Nullable Path directory) {
-        return new SoleOwnership(new SystemVolumeLedger(client, resource, directory), resource, new SecureRandom());
+        return new SoleOwnership(
+                new SystemVolumeLedger(client, resource, directory), resource, directory, new SecureRandom());
     }
 
     /**
-     * Returns why this cluster must not delete or replace anything outside of itself, and how its owner confirms; empty if it may.
+     * Returns why this cluster must not prune backups, or offload or delete cold data, and how its owner confirms; empty if it may.
      * It calls the storage nodes only while there is a doubt.
      */
     public synchronized Optional<String> doubt() {
+        isAsked = true;
+        return examine().map(Doubt::text);
+    }
+
+    /** Like {@link #doubt}, but empty if the signs are weak: an upgrade or a reboot must not stop replication. */
+    public synchronized Optional<String> whyNotReplicate() {
+        isAsked = true;
+        return examine().filter(doubt -> doubt.evidence != Evidence.WEAK).map(Doubt::text);
+    }
+
+    /** Brings the record up to date. Returns what waits for the owner, and how to confirm; empty if no job is concerned. */
+    public synchronized Optional<String> neededConfirmation() {
+        return examine()
+                .filter(doubt -> isAsked && doubt.evidence != Evidence.UNKNOWN)
+                .map(doubt -> (doubt.evidence == Evidence.STRONG ? "replication, " : "") + "offloads and pruning wait: "
+                        + doubt.text);
+    }
+
+    /** Returns a name for this cluster that its recognizable copies do not share. */
+    public String residenceId() throws IOException {
+        return ledger.residence().id();
+    }
+
+    private Optional<Doubt> examine() {
         if (resource.get().getUid().isEmpty()) {
             // An operator of an earlier release could not pass a confirmation on.
             return Optional.empty();
@@ -111,54 +175,85 @@ public final class SoleOwnership {
                     ? Optional.empty()
                     : decide(ledger.read(), here, foreign);
         } catch (IOException | MoorageException e) {
-            return Optional.of("it is not known yet whether this cluster is the original or a copy: " + Reasons.of(e));
+            return Optional.of(new Doubt(
+                    Evidence.UNKNOWN,
+                    "it is not known yet whether this cluster is the original or a copy: " + Reasons.of(e)));
         }
     }
 
-    private Optional<String> decide(Deed deed, Residence here, List<String> foreign) throws IOException {
-        boolean isAtHome = isAtHome(deed, here);
-        if (!isAtHome || !foreign.isEmpty()) {
-            String code = digest(here.id() + " " + (isAtHome ? String.join(" ", foreign) : deed.residence));
-            if (!code.equals(resource.get().getConfirmation())) {
-                return Optional.of(explain(isAtHome, code));
+    private Optional<Doubt> decide(Deed deed, Residence here, List<String> foreign) {
+        boolean isAtHome = deed.proves(here);
+        if (isAtHome && foreign.isEmpty()) {
+            if (deed.residence.equals(describe(here)) || tryAppend(deed, describe(here), List.of())) {
+                recorded = here.id();
             }
-            append(deed, here, foreign);
-            foreignMarks.clear();
-            LOG.info("The owner has confirmed that no other copy of this cluster is in use");
-        } else if (deed.version == 0) {
-            try {
-                append(deed, here, List.of());
-            } catch (IOException | MoorageException e) {
-                // A full disk must not stop backups.
-                LOG.debug("The cluster's residence is recorded later: {}", Reasons.of(e));
-                return Optional.empty();
-            }
+            return Optional.empty();
         }
-        recorded = here.id();
-        return Optional.empty();
+        String former = deed.version == 0 ? here.id() + " " + UNPROVEN : deed.residence;
+        String code = digest(describe(here) + " " + (isAtHome ? String.join(" ", foreign) : former));
+        if (code.equals(resource.get().getConfirmation())
+                || confirmationFile(code).filter(Files::exists).isPresent()) {
+            if (tryAppend(deed, describe(here), foreign)) {
+                foreignMarks.clear();
+                recorded = here.id();
+                confirmationFile(code).map(Path::toFile).ifPresent(File::delete);
+                LOG.info("The owner has confirmed that no other copy of this cluster is in use");
+            }
+            return Optional.empty();
+        }
+        if (deed.version == 0 && !isAtHome) {
+            tryAppend(deed, former, List.of());
+        }
+        if (deed.namesAnotherThan(here)) {
+            return explain(
+                    Evidence.STRONG, "this cluster may be a copy, because its data is not where it was written", code);
+        }
+        return foreign.isEmpty()
+                ? explain(
+                        Evidence.WEAK,
+                        "this cluster may be a copy, because nothing proves that its data was written here",
+                        code)
+                : explain(Evidence.STRONG, "another copy of this cluster has used its cold store", code);
     }
 
-    private static boolean isAtHome(Deed deed, Residence here) {
-        return deed.version == 0 ? here.sinceMs() <= deed.createdAtMs : deed.residence.equals(here.id());
+    private static String describe(Residence here) {
+        return (here.id() + " " + String.join(" ", here.disks())).strip();
     }
 
-    private String explain(boolean isAtHome, String code) {
+    /** The owner of a local cluster may have no kubectl, and confirms by creating this file. */
+    private Optional<Path> confirmationFile(String code) {
+        return Optional.ofNullable(directory)
+                .map(nodes -> nodes.toAbsolutePath().resolve("sole-owner=" + code));
+    }
+
+    private Optional<Doubt> explain(Evidence evidence, String sign, String code) {
         ClusterResource cluster = resource.get();
-        String text = (isAtHome
-                        ? "another copy of this cluster has used its cold store"
-                        : "this cluster may be a copy, because its data is not where it was written")
-                + ". If no other copy will be used again, confirm that: kubectl annotate --overwrite -n "
-                + cluster.getNamespace() + " storagecluster " + cluster.getName() + " moorage.io/sole-owner=" + code;
+        String text = sign + ". If no other copy will be used again, confirm that"
+                + confirmationFile(code)
+                        .map(file -> " by creating the empty file " + file)
+                        .orElse(": kubectl annotate --overwrite -n " + cluster.getNamespace() + " storagecluster "
+                                + cluster.getName() + " moorage.io/sole-owner=" + code);
         if (!code.equals(loggedCode)) {
             loggedCode = code;
-            LOG.warn("Nothing is deleted outside of this cluster: {}", text);
+            LOG.warn("No backups or cold objects are deleted: {}", text);
         }
-        return text;
+        return Optional.of(new Doubt(evidence, text));
     }
 
-    private void append(Deed deed, Residence here, List<String> marks) throws IOException {
+    /** Returns false if the record has to be written later. A full disk must not stop the offloads that would make room. */
+    private boolean tryAppend(Deed deed, String residence, List<String> marks) {
+        try {
+            append(deed, residence, marks);
+            return true;
+        } catch (IOException | MoorageException e) {
+            LOG.debug("The cluster's residence is recorded later: {}", Reasons.of(e));
+            return false;
+        }
+    }
+
+    private void append(Deed deed, String residence, List<String> marks) throws IOException {
         List<String> all = Stream.concat(deed.marks.stream(), marks.stream()).toList();
-        ledger.replace(deed, here.id(), all.subList(Math.max(0, all.size() - MAX_MARKS), all.size()));
+        ledger.replace(deed, residence, all.subList(Math.max(0, all.size() - MAX_MARKS), all.size()));
     }
 
     /** Looks for the marks of twins in a cold store, and leaves its own. A cluster that knows itself to be a copy leaves none. */
@@ -166,8 +261,8 @@ public final class SoleOwnership {
         if (resource.get().getUid().isEmpty()) {
             return;
         }
-        String directory = "clusters/" + ledger.read().lineage;
-        List<String> found = store.listPaths(directory).stream()
+        String prefix = "clusters/" + ledger.read().lineage;
+        List<String> found = store.listPaths(prefix).stream()
                 .map(path -> path.substring(path.lastIndexOf('/') + 1))
                 .filter(MARK.asMatchPredicate())
                 .sorted()
@@ -179,11 +274,11 @@ public final class SoleOwnership {
         }
         if (!found.contains(own.get())) {
             byte[] content = "Moorage notices copies of a cluster by this object.\n".getBytes(StandardCharsets.UTF_8);
-            store.write(directory + "/" + own.get(), content, content.length);
+            store.write(prefix + "/" + own.get(), content, content.length);
         }
         marked.add(storeId);
         for (String mark : outdated) {
-            store.delete(directory + "/" + mark);
+            store.delete(prefix + "/" + mark);
         }
     }
 
@@ -196,13 +291,13 @@ public final class SoleOwnership {
         foreignMarks.put(
                 storeId,
                 found.stream().filter(mark -> !deed.marks.contains(mark)).toList());
-        if (!isAtHome(deed, here)) {
+        if (!deed.proves(here)) {
             return Optional.empty();
         }
         String own = ownMarks.get(storeId);
         if (own == null || (marked.contains(storeId) && !found.contains(own))) {
             own = HexFormat.of().toHexDigits(random.nextLong());
-            append(deed, here, List.of(own));
+            append(deed, describe(here), List.of(own));
             ownMarks.put(storeId, own);
             marked.remove(storeId);
         }

@@ -102,7 +102,7 @@ public final class ReplicationJob implements Job {
             return Next.idle(Duration.ofHours(1));
         }
         // Even a greeting could fence the original, and a checkpoint would make it outdated.
-        Optional<String> doubt = cluster.ownership().doubt();
+        Optional<String> doubt = cluster.ownership().whyNotReplicate();
         if (doubt.isPresent()) {
             problem = problem("MayBeCopy", "nothing is sent: " + doubt.get());
             return Next.waiting(doubt.get(), BUCKET_INTERVAL);

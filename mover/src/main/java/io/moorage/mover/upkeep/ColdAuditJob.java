@@ -48,6 +48,9 @@ final class ColdAuditJob extends UpkeepJob {
     /** The audits that the running round has still to finish, by store. */
     private final Map<ByteString, VolumeAudit> audits = new LinkedHashMap<>();
 
+    /** Where the stores were when the round began. */
+    private Map<ByteString, String> storeJobs = Map.of();
+
     private final Map<ByteString, String> problems = new HashMap<>();
     private Set<Extent> formerOrphans = Set.of();
     private final Set<Extent> orphans = new HashSet<>();
@@ -80,6 +83,10 @@ final class ColdAuditJob extends UpkeepJob {
             close();
             return Next.idle(SurveyJob.INTERVAL);
         }
+        if (!storeJobs.equals(storeJobsOf(storeJobs.keySet()))) {
+            // A store has moved, so the steps so far say nothing about it.
+            close();
+        }
         if (audits.isEmpty() && doomed.isEmpty()) {
             begin(view.snapshot(), volume, policy);
         } else {
@@ -111,6 +118,7 @@ final class ColdAuditJob extends UpkeepJob {
         }
         stores.forEach(store ->
                 audits.put(store, VolumeAudit.ofColdStore(cluster.client(), snapshot, home, volume, store, true)));
+        storeJobs = storeJobsOf(stores);
         problems.keySet().retainAll(stores);
         orphans.clear();
         hasLosses = false;
@@ -118,6 +126,10 @@ final class ColdAuditJob extends UpkeepJob {
             // The job was woken early, and readers may still need what the last round has found.
             formerOrphans = Set.of();
         }
+    }
+
+    private Map<ByteString, String> storeJobsOf(Set<ByteString> stores) {
+        return Maps.toMap(stores, store -> ColdStoreJob.id(cluster, store));
     }
 
     private void continueRound() {
@@ -145,6 +157,9 @@ final class ColdAuditJob extends UpkeepJob {
         }
         Optional<Extent> loss =
                 differences.unmended().stream().filter(ColdPlaces::isCold).findFirst();
+        cold.noteAudit(
+                new ColdWork.Audited(Objects.requireNonNull(storeJobs.get(store)), home, volumeId),
+                differences.unmended().isEmpty());
         hasLosses |= loss.isPresent();
         problems.remove(store);
         loss.ifPresent(place -> problems.put(store, VolumeAudit.describeLoss(place)));

@@ -51,7 +51,7 @@ final class ColdStoreJob extends UpkeepJob {
                                     ? Stream.of(
                                             "the bucket has versioning, so deleted data stays there; turn that off, or expire noncurrent versions")
                                     : Stream.empty(),
-                            doubt.map(why -> "no object is deleted: " + why).stream())
+                            doubt.stream())
                     .collect(Collectors.joining(". Also, "));
         }
     }
@@ -162,9 +162,10 @@ final class ColdStoreJob extends UpkeepJob {
                     .visit(
                             GroupId.of(store).toString(),
                             cluster.client().coldTier().store(store));
-            return cluster.ownership().doubt();
+            return cluster.ownership().doubt().map(why -> "nothing is offloaded, and no object is deleted: " + why);
         } catch (IOException | MoorageException e) {
-            return Optional.of("it is not known whether a copy of this cluster uses the store: " + Reasons.of(e));
+            return Optional.of("no object is deleted: it is not known whether a copy of this cluster uses the store: "
+                    + Reasons.of(e));
         }
     }
 }

@@ -41,7 +41,14 @@ public final class ColdWork implements SurveyJob.Finder {
     private record Problem(String job, ByteString store) {}
 
     /** What a count has found, and the stores that the cluster had when it began. */
-    private record Count(Map<ByteString, Boolean> isDeclared, Map<ByteString, Long> bytes, boolean isComplete) {}
+    private record Count(
+            Map<ByteString, Boolean> isDeclared,
+            Map<ByteString, Long> bytes,
+            Map<ByteString, String> auditedUrls,
+            boolean isComplete) {}
+
+    /** The objects of a volume at one address of a store, which the id of its {@link ColdStoreJob} stands for. */
+    record Audited(String storeJob, GroupId home, long volumeId) {}
 
     private final AssignedCluster cluster;
     private final JobRunner runner;
@@ -51,6 +58,7 @@ public final class ColdWork implements SurveyJob.Finder {
     /** By the id of the job. */
     private final Map<String, ColdStoreJob.Inspection> inspections = new ConcurrentHashMap<>();
 
+    private final Set<Audited> cleanAudits = ConcurrentHashMap.newKeySet();
     private Set<String> formerStoreJobs = Set.of();
     private volatile Map<String, VolumeWish> formerWishes = Map.of();
 
@@ -123,6 +131,8 @@ public final class ColdWork implements SurveyJob.Finder {
             ids.add(job.id());
         }
         inspections.keySet().retainAll(ids);
+        cleanAudits.removeIf(audit -> !ids.contains(audit.storeJob)
+                || (view.isComplete() && view.find(audit.home, audit.volumeId).isEmpty()));
         boolean haveChanged = !ids.equals(formerStoreJobs);
         formerStoreJobs = ids;
         if (haveChanged) {
@@ -136,6 +146,31 @@ public final class ColdWork implements SurveyJob.Finder {
             // Tiering has waited for this.
             formerWishes.keySet().forEach(runner::wake);
         }
+    }
+
+    void noteAudit(Audited audit, boolean isClean) {
+        if (isClean) {
+            cleanAudits.add(audit);
+        } else {
+            cleanAudits.remove(audit);
+        }
+    }
+
+    /** Returns the URLs of the stores in which audits have found the objects of all volumes. */
+    private Map<ByteString, String> auditedUrls(ClusterView present) {
+        List<ColdStoreAccess> stores = cluster.access().getColdStoresList();
+        Map<ByteString, String> urls = new HashMap<>();
+        stores.forEach(
+                store -> urls.putIfAbsent(store.getId(), store.getLocation().getUrl()));
+        // An assignment may be changing the addresses right now.
+        urls.entrySet().removeIf(url -> !cluster.coldStoreAddress(url.getKey()).startsWith(url.getValue() + " "));
+        present.forEachVolume((home, volume) -> ColdPlaces.inColdStores(volume).forEach(place -> {
+            if (!cleanAudits.contains(
+                    new Audited(ColdStoreJob.id(cluster, place.getGroupId()), home, volume.getId()))) {
+                urls.remove(place.getGroupId());
+            }
+        }));
+        return urls;
     }
 
     private Optional<ColdStoreJob.Inspection> inspection(ByteString store) {
@@ -175,6 +210,7 @@ public final class ColdWork implements SurveyJob.Finder {
         Function<ByteString, ColdStoreUsage.Builder> of = store ->
                 usage.computeIfAbsent(store, id -> ColdStoreUsage.newBuilder().setId(id));
         last.bytes.forEach((store, bytes) -> of.apply(store).setStoredBytes(bytes));
+        last.auditedUrls.forEach((store, url) -> of.apply(store).setAuditedUrl(url));
         last.isDeclared
                 .keySet()
                 .forEach(store -> inspection(store)
@@ -272,7 +308,7 @@ public final class ColdWork implements SurveyJob.Finder {
                         .filter(stores::containsKey)
                         .forEach(store -> bytes.putIfAbsent(store, 0L));
             }
-            count = new Count(stores, bytes, present.isComplete());
+            count = new Count(stores, bytes, auditedUrls(present), present.isComplete());
             return Next.idle(SurveyJob.INTERVAL);
         }
     }

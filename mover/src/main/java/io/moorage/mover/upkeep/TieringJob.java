@@ -78,6 +78,7 @@ final class TieringJob extends UpkeepJob {
         final Instant end;
 
         int failures;
+        boolean mayOffload = true;
         boolean mayRecall = true;
 
         Plan(PlanTiersResponse response, Instant end) {
@@ -165,7 +166,10 @@ final class TieringJob extends UpkeepJob {
         ClusterSnapshot snapshot = cold.view().snapshot();
         Place from = new Places(cluster.client(), snapshot).of(home, extent);
         ByteString store = from.isOnNodes() ? policy.getAllowedStores(0) : from.id();
-        if (cluster.batchBytes() == 0 || (from.isOnNodes() ? !cold.isUsable(store) : !present.mayRecall)) {
+        // The original would delete the objects of a copy as orphans.
+        present.mayOffload = present.mayOffload && cluster.ownership().doubt().isEmpty();
+        if (cluster.batchBytes() == 0
+                || (from.isOnNodes() ? !present.mayOffload || !cold.isUsable(store) : !present.mayRecall)) {
             return;
         }
         Relocation relocation = new Relocation(cluster.client(), snapshot, home, volume, pace);

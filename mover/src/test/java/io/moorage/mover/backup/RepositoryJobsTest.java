@@ -383,7 +383,7 @@ class RepositoryJobsTest {
     }
 
     @Test
-    void schedulesOfACopyNeitherAddNorPruneUntilItsOwnerConfirms() throws Exception {
+    void scheduledBackupsOfACopyDisplaceNoneUntilItsOwnerConfirms() throws Exception {
         backUp("expired", work -> work.setSchedule("nightly"));
         put(source, "file", 10);
         String latest = backUp("latest", work -> work.setSchedule("nightly"));
@@ -396,15 +396,21 @@ class RepositoryJobsTest {
         resource.setUid("younger than its data").setCreatedAtMs(Long.MAX_VALUE);
         assigned.update(assignment.build());
 
-        assertThatThrownBy(() -> backUp("of the copy", work -> work.setSchedule("nightly")))
-                .hasMessageContaining("may be a copy");
+        put(source, "file", 20);
+        String ofCopy = backUp("of the copy", work -> work.setSchedule("nightly"));
         JobFailure refusal = failure(new MaintenanceJob(assigned, () -> maintenance(false)));
-        assertThat(storedIds()).hasSize(2);
+        assertThat(storedIds()).hasSize(3);
+
+        MoverAssignment.Builder ofOriginal = assignment.clone();
+        ofOriginal.getAccessBuilder().clearResource();
+        assigned.update(ofOriginal.build());
+        finish(new MaintenanceJob(assigned, () -> maintenance(false)));
+        assertThat(storedIds()).containsExactlyInAnyOrder(latest, ofCopy);
 
         resource.setConfirmation(refusal.getMessage().replaceAll(".*sole-owner=", ""));
         assigned.update(assignment.build());
         finish(new MaintenanceJob(assigned, () -> maintenance(false)));
-        assertThat(storedIds()).containsExactly(latest);
+        assertThat(storedIds()).containsExactly(ofCopy);
     }
 
     @Test

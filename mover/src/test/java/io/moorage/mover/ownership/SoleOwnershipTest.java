@@ -29,6 +29,7 @@ class SoleOwnershipTest {
         ClusterResource resource = ClusterResource.newBuilder().setUid("uid").build();
         SoleOwnership mover;
         boolean losesAnswers;
+        boolean isFull;
 
         Site(Residence residence) {
             this.residence = residence;
@@ -36,7 +37,7 @@ class SoleOwnershipTest {
         }
 
         void restart() {
-            mover = new SoleOwnership(this, () -> resource, random);
+            mover = new SoleOwnership(this, () -> resource, null, random);
         }
 
         Site copyTo(Residence target) {
@@ -78,6 +79,9 @@ class SoleOwnershipTest {
         @Override
         public void replace(SoleOwnership.Deed former, String place, List<String> marks) throws IOException {
             assertThat(former).isEqualTo(deed);
+            if (isFull) {
+                throw new IOException("the disk is full");
+            }
             deed = new SoleOwnership.Deed(deed.lineage(), deed.createdAtMs(), deed.version() + 1, place, marks);
             if (losesAnswers) {
                 throw new IOException("no answer");
@@ -93,14 +97,16 @@ class SoleOwnershipTest {
     @MethodSource("seeds")
     void onlyTheOwnerDeletesAndTriedCopiesDoNotHinderIt(long seed) {
         random.setSeed(seed);
-        Site owner = new Site(new Residence("first", 0));
+        Site owner = new Site(new Residence("first", List.of("a", "b"), 0));
         List<Site> sites = new ArrayList<>(List.of(owner));
         Set<Site> formerOwners = new HashSet<>();
         boolean hasFormerOwnerRun = false;
         for (int step = 0; step < 100; step++) {
             Site site = sites.get(random.nextInt(sites.size()));
             switch (random.nextInt(12)) {
-                case 0 -> sites.add(site.copyTo(new Residence("copy-" + step, 20)));
+                case 0 ->
+                    sites.add(site.copyTo(new Residence(
+                            random.nextBoolean() ? site.residence.id() : "copy-" + step, List.of("disk-" + step), 20)));
                 case 1, 2 -> site.restart();
                 case 3 -> {
                     site.confirm();
@@ -124,7 +130,7 @@ class SoleOwnershipTest {
 
     @Test
     void twinsOnMachinesThatLookAlikeNoticeEachOther() {
-        Site original = new Site(new Residence("same", 0));
+        Site original = new Site(new Residence("same", List.of("a", "b"), 0));
         assertThat(original.mayDelete()).isTrue();
         Site twin = original.copyTo(original.residence);
         twin.mayDelete();
@@ -134,6 +140,60 @@ class SoleOwnershipTest {
         original.confirm();
         assertThat(bucket.listPaths("clusters")).hasSize(1);
         assertThat(twin.mayDelete()).isFalse();
+    }
+
+    @Test
+    void upgradedClusterWithYoungFilesReplicatesButItsLaterCopyDoesNot() {
+        Site original = new Site(new Residence("first", List.of(), 20));
+        assertThat(original.mover.neededConfirmation())
+                .as("before any job is concerned")
+                .isEmpty();
+        for (int start = 0; start < 2; start++) {
+            original.restart();
+            assertThat(original.mayDelete()).isFalse();
+            assertThat(original.mover.whyNotReplicate()).isEmpty();
+            assertThat(original.mover.neededConfirmation()).isPresent();
+        }
+        assertThat(original.copyTo(new Residence("copy", List.of(), 30)).mover.whyNotReplicate())
+                .isPresent();
+        original.confirm();
+    }
+
+    @Test
+    void disksMayChangeOneByOneAndOtherDisksHoldBackOnlyDeletions() {
+        Site site = new Site(new Residence("same", List.of("a"), 0));
+        for (List<String> disks : List.of(List.of("a"), List.of("a", "b"), List.of("b"))) {
+            site = site.copyTo(new Residence("same", disks, 0));
+            assertThat(site.mover.doubt()).isEmpty();
+        }
+        site = site.copyTo(new Residence("same", List.of("c"), 0));
+        assertThat(site.mayDelete()).isFalse();
+        assertThat(site.mover.whyNotReplicate()).isEmpty();
+        site.confirm();
+    }
+
+    @Test
+    void fileConfirmsALocalClusterEvenIfItsDiskIsFull(@TempDir Path directory) throws IOException {
+        Site site = new Site(new Residence("first", List.of(), 20));
+        SoleOwnership mover = new SoleOwnership(site, () -> site.resource, directory, random);
+        Files.createFile(Path.of(mover.doubt().orElseThrow().replaceAll(".* empty file ", "")));
+        site.isFull = true;
+        assertThat(mover.doubt()).isEmpty();
+
+        site.isFull = false;
+        assertThat(mover.doubt()).isEmpty();
+        assertThat(directory).isEmptyDirectory();
+        assertThat(site.mayDelete()).isTrue();
+    }
+
+    @Test
+    void logicalVolumeIsKnownByTheDisksBelowIt(@TempDir Path device) throws IOException {
+        Files.writeString(Files.createDirectories(device.resolve("dm")).resolve("uuid"), "LVM-1");
+        Files.writeString(Files.createDirectories(device.resolve("slaves/vdb")).resolve("serial"), "S1");
+        Files.writeString(
+                Files.createDirectories(device.resolve("slaves/vdc")).resolve("uevent"), "MAJOR=254\nDEVNAME=vdc");
+
+        assertThat(Residence.disksBelow(device)).containsExactlyInAnyOrder("S1 ", "DEVNAME=vdc");
     }
 
     @Test

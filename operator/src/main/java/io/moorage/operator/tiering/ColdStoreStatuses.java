@@ -16,11 +16,10 @@ import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ColdStoreUsage;
 import io.moorage.protocol.v1.ColdSurvey;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -29,7 +28,8 @@ import org.jspecify.annotations.NullMarked;
  * Writes status.coldStores and its metrics from what the mover has counted.
  *
  * <p>The status records where data is: a store that was removed from the spec stays there until a count in all groups has found nothing in
- * it. Thread-safe, with one caller for each cluster at a time.
+ * it. The former URL of a moved store stays, after the present one, until audits have found all objects in the copy.
+ * Thread-safe, with one caller for each cluster at a time.
  */
 @NullMarked
 public final class ColdStoreStatuses {
@@ -60,13 +60,23 @@ public final class ColdStoreStatuses {
     public List<ColdStoreStatus> status(StorageCluster cluster, Optional<ColdSurvey> survey) {
         State state = states.computeIfAbsent(cluster.getMetadata().getUid(), uid -> new State());
         List<ColdStoreStatus> statuses = new ArrayList<>();
-        Set<ByteString> listed = new HashSet<>();
+        Map<ByteString, String> urls = new HashMap<>();
         for (ColdStore store : TierTypes.storesOf(cluster)) {
             ByteString assigned = TierPolicies.id(cluster, store);
             ByteString found = usage(survey, assigned).getFoundId();
-            ByteString id = found.isEmpty() || listed.contains(found) ? assigned : found;
-            if (!listed.add(id)) {
-                // This is the former URL of a store that has moved.
+            ByteString id = found.isEmpty() || urls.containsKey(found) ? assigned : found;
+            String keptId = id.equals(ColdPlaces.id(store.name(), store.url()))
+                    ? null
+                    : GroupId.of(id).toString();
+            String movedTo = urls.putIfAbsent(id, store.url());
+            if (movedTo != null) {
+                if (!usage(survey.filter(ColdSurvey::getComplete), id)
+                        .getAuditedUrl()
+                        .equals(movedTo)) {
+                    String problem = "keep " + store.url() + ", because no audit has found all objects in " + movedTo
+                            + " yet; if this lasts, copy the objects again";
+                    statuses.add(new ColdStoreStatus(store, 0L, problem, null, keptId));
+                }
                 continue;
             }
             if (!id.equals(assigned)) {
@@ -75,9 +85,6 @@ public final class ColdStoreStatuses {
                         "ColdStoreMoved",
                         "cold store " + store.name() + " continues with its copy in " + store.url());
             }
-            String keptId = id.equals(ColdPlaces.id(store.name(), store.url()))
-                    ? null
-                    : GroupId.of(id).toString();
             ColdStoreStatus former = TierTypes.statusOf(cluster).stream()
                     .filter(each -> TierPolicies.id(cluster, each.store()).equals(id))
                     .findFirst()

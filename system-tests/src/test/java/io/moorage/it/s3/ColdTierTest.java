@@ -273,24 +273,13 @@ class ColdTierTest {
         byte[] content = put("a", SIZE, "GLACIER");
         passUntil(() -> coldBytes("a") == SIZE);
         Extent place = extent().getPlace();
-        String from = "prefix";
         for (String to : List.of("second", "third", "prefix")) {
             List<String> former = allObjects();
-            for (String key : hasIdentity ? former : objects()) {
-                String copy = key.replace(from, to);
-                s3.copyObject(request -> request.sourceBucket(remote)
-                        .sourceKey(key)
-                        .destinationBucket(remote)
-                        .destinationKey(copy));
-            }
+            copyRemote(hasIdentity ? former : objects(), to);
             deleteRemote(former);
-            ColdStore moved = new ColdStore(
-                    store.name(), "s3://" + remote + "/" + to, store.endpoint(), null, store.credentialsSecretRef());
-            cluster.setSpec(StorageClusterSpecBuilder.builder(cluster.getSpec())
-                    .coldStores(List.of(moved))
-                    .build());
+            ColdStore moved = changeUrl(to);
             put(to, SIZE, "GLACIER");
-            passUntil(() -> coldBytes(to) == SIZE && status().problem() == null);
+            passUntil(() -> coldBytes(to) == SIZE && hasNoProblem());
 
             assertThat(TierTypes.storesOf(cluster)).containsExactly(moved);
             assertThat(read(volume, "a", CallOptions.DEFAULT)).isEqualTo(content);
@@ -298,8 +287,54 @@ class ColdTierTest {
                     .allMatch(key -> key.startsWith(to))
                     .anyMatch(key -> key.endsWith("/identity"))
                     .anyMatch(key -> key.contains(ColdObjects.directory(place)));
-            from = to;
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void formerUrlStaysUntilTheCopyIsCompleteOrGivenUp(boolean isGivenUp) throws Exception {
+        put("a", SIZE, "GLACIER");
+        passUntil(() -> coldBytes("a") == SIZE);
+        copyRemote(allObjects(), "second");
+        byte[] late = put("late", SIZE + 1, "GLACIER");
+        passUntil(() -> coldBytes("late") > 0);
+
+        ColdStore moved = changeUrl("second");
+        passUntil(() -> status().problem() != null);
+        pass();
+        pass();
+        assertThat(TierTypes.storesOf(cluster)).containsExactly(moved, store);
+        assertThat(cluster.getStatus().coldStores().get(1).problem()).startsWith("keep " + store.url());
+
+        if (isGivenUp) {
+            changeUrl("prefix");
+        } else {
+            copyRemote(
+                    objects().stream().filter(key -> key.startsWith("prefix")).toList(), "second");
+        }
+        passUntil(this::hasNoProblem);
+        assertThat(TierTypes.storesOf(cluster)).containsExactly(isGivenUp ? store : moved);
+        assertThat(read(volume, "late", CallOptions.DEFAULT)).isEqualTo(late);
+    }
+
+    private boolean hasNoProblem() {
+        return cluster.getStatus().coldStores().stream().allMatch(each -> each.problem() == null);
+    }
+
+    private void copyRemote(List<String> keys, String prefix) {
+        keys.forEach(key -> s3.copyObject(request -> request.sourceBucket(remote)
+                .sourceKey(key)
+                .destinationBucket(remote)
+                .destinationKey(key.replaceFirst("\\w+", prefix))));
+    }
+
+    private ColdStore changeUrl(String prefix) {
+        ColdStore moved = new ColdStore(
+                store.name(), "s3://" + remote + "/" + prefix, store.endpoint(), null, store.credentialsSecretRef());
+        cluster.setSpec(StorageClusterSpecBuilder.builder(cluster.getSpec())
+                .coldStores(List.of(moved))
+                .build());
+        return moved;
     }
 
     @Test
@@ -317,6 +352,7 @@ class ColdTierTest {
         List<String> before = allObjects();
 
         resource.setUid("copy");
+        put("of the copy", SIZE, "GLACIER");
         assertThat(get("a").statusCode()).isEqualTo(200);
         passUntil(() -> coldBytes("a") == 0);
         for (int day = 0; day < 5; day++) {
@@ -329,7 +365,7 @@ class ColdTierTest {
         resource.setConfirmation(status().warning().replaceAll(".*=", ""));
         pass();
         now = now.plus(Duration.ofDays(1));
-        passUntil(() -> objects().size() == 1 && status().warning() == null);
+        passUntil(() -> coldBytes("of the copy") == SIZE && objects().size() == 2 && status().warning() == null);
     }
 
     @Test
