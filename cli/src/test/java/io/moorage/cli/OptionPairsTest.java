@@ -190,8 +190,7 @@ class OptionPairsTest {
                         "omit --region",
                         azure + " --addressing-style Path",
                         "omit --region and --addressing-style",
-                        "kv lock v:n true --debug",
-                        "then --, then the command",
+                        
                         "up --nodes 0 --tls --no-tls",
                         "tls",
                         "serve --port 0 --api " + url(),
@@ -202,7 +201,9 @@ class OptionPairsTest {
                     assertThat(send(line)).as(line).isEmpty();
                     assertThat(said.toString(UTF_8)).as(line).contains(remedy);
                 });
-        assertThat(send("kv lock v:n -- true --debug -- a")).isNotEmpty();
+        assertThat(send("kv lock v:n true --ttl 9s")).isNotEmpty();
+assertThat(said.toString(UTF_8)).contains("then --, then the command");
+assertThat(send("kv lock v:n -- true --debug -- a")).isNotEmpty();
     }
 
     @Test

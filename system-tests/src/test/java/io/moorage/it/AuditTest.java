@@ -53,7 +53,7 @@ class AuditTest {
 
     @Test
     void operationsOfOneRouteDiffer() throws Exception {
-        assertStatus(rest.send("PUT", FILES + "d/a?op=copy&recursive", "1"), 201);
+        assertStatus(rest.send("PUT", FILES + "d/a?x-op=copy&x-recursive", "1"), 201);
         awaitLine("'resource':'audit:d/a','allowed':true");
         assertStatus(rest.send("POST", FILES + "d/a?op=append", "2"), 200);
         awaitLine("'operation':'append'");

@@ -1,5 +1,8 @@
 package io.moorage.it;
 
+import org.slf4j.LoggerFactory;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.Level;
 import static io.moorage.it.RestClient.assertStatus;
 import static io.moorage.it.RestClient.json;
 import static io.moorage.it.RestClient.text;
@@ -111,7 +114,12 @@ class DeclaredRequestsTest {
     private static final Set<String> HEADERS = new TreeSet<>(
             Set.of("Content-Range", "Content-Encoding", "Content-MD5", "Digest", "Trailer", "X-Moorage-Meta-A"));
 
-    @TempDir
+    private static final Logger ROOT = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+
+/** The examples change the level of this JVM, on which the audit log of later tests depends. */
+private static final Level LEVEL = ROOT.getLevel();
+
+@TempDir
     static Path directory;
 
     private static RestCluster cluster;
@@ -147,7 +155,8 @@ class DeclaredRequestsTest {
 
     @AfterAll
     static void stop() {
-        cluster.close();
+        ROOT.setLevel(LEVEL);
+cluster.close();
     }
 
     private record Request(String method, String target, String body) {

@@ -61,7 +61,7 @@ final class KvLockCommand extends CliCommand implements IExitCodeGenerator {
     @Override
     protected ExitCode run() throws IOException {
         RemotePath lock = KvCommands.parseKey(place);
-        checkCommandIsWhole();
+        warnUnlessCommandIsWhole();
         try (HeldLock held = lock.keys(session.client())
                 .tryLock(lock.key(), ttl, wait)
                 .orElseThrow(() -> Failure.of(
@@ -74,11 +74,11 @@ final class KvLockCommand extends CliCommand implements IExitCodeGenerator {
     }
 
     /** Without "--", picocli takes options such as --data or --json out of the command, which would then run without them. */
-    private void checkCommandIsWhole() {
+    private void warnUnlessCommandIsWhole() {
         List<String> typed = spec.root().commandLine().getParseResult().originalArgs();
         if (!typed.subList(typed.size() - command.size(), typed.size()).equals(command)) {
-            throw Failure.usage("the options after '" + command.get(0)
-                    + "' may be meant for it or for moorage; write those of moorage first, then --, then the command");
+            session.warn("moorage has taken options after '" + command.get(0)
+                    + "' as its own; write those of moorage first, then --, then the command");
         }
     }
 

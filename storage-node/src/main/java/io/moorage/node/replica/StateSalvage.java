@@ -13,7 +13,7 @@ import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.salvage.SalvagedRecords;
 import io.moorage.node.store.GroupStore.ExtentRef;
-import io.moorage.node.store.LogReplay;
+import io.moorage.node.store.SalvageReplay;
 import io.moorage.node.store.LostAndFound;
 import io.moorage.node.store.Remains;
 import io.moorage.node.store.StateRepair;
@@ -65,7 +65,7 @@ public final class StateSalvage implements AutoCloseable {
     private final Closer sources = Closer.create();
 
     private @Nullable StateRepair repair;
-    private @Nullable LogReplay replay;
+    private @Nullable SalvageReplay replay;
     private boolean hasLostFiles;
 
     StateSalvage(
@@ -100,7 +100,7 @@ public final class StateSalvage implements AutoCloseable {
         sources.register(salvaged::close);
         salvaged.copy();
         repair = new StateRepair(records, scratch("replayed"), salvaged, extents, losses);
-        replay = new LogReplay(repair.begin(), losses, damage.firstUnanswered());
+        replay = new SalvageReplay(repair.begin(), losses, damage.firstUnanswered());
     }
 
     /** Takes the place of {@link #copyRecords} if the log begins at entry 0, but may be incomplete. */
@@ -115,15 +115,15 @@ public final class StateSalvage implements AutoCloseable {
         return created;
     }
 
-    private LogReplay replay() {
+    private SalvageReplay replay() {
         if (replay == null) {
-            replay = new LogReplay(records, losses, Long.MAX_VALUE);
+            replay = new SalvageReplay(records, losses, Long.MAX_VALUE);
         }
         return replay;
     }
 
     /**
-     * Passes a log entry to the {@link LogReplay} unless the state has it. Ratis could not replay it later, because the state hashes in
+     * Passes a log entry to the {@link SalvageReplay} unless the state has it. Ratis could not replay it later, because the state hashes in
      * the log are those of the undamaged state.
      *
      * @param data null for an entry without commands

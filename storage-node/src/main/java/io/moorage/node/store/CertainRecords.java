@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The salvaged records as a {@link LogReplay} sees them: each read returns what the undamaged state would, or throws {@link Unknown}.
+ * The salvaged records as a {@link SalvageReplay} sees them: each read returns what the undamaged state would, or throws {@link Unknown}.
  * Commands are deterministic, so a log entry that completes on this store has had its original effect.
  *
  * <p>The new state gets its family DATA only from the {@link StateRepair}. Until then, that family is read from the damaged state, and its

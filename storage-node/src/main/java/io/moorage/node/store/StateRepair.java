@@ -29,7 +29,7 @@ import org.jspecify.annotations.NullMarked;
  * counters, references, the keys of leases and the tree of a mountable volume are derived from them anew. It runs outside the log, so
  * members that join later must copy the state.
  *
- * <p>The {@link LogReplay} runs between {@link #begin} and {@link #finish}, because repaired records would change the effect of commands.
+ * <p>The {@link SalvageReplay} runs between {@link #begin} and {@link #finish}, because repaired records would change the effect of commands.
  * Not thread-safe.
  */
 @NullMarked

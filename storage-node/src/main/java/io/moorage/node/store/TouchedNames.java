@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Names what a command may have changed, without applying it. The ids in the calls of mounts are looked up in the state at which the
- * {@link LogReplay} has stopped. A newer file is named by the call that created it.
+ * {@link SalvageReplay} has stopped. A newer file is named by the call that created it.
  */
 @NullMarked
 final class TouchedNames {

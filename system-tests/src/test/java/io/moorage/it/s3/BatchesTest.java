@@ -82,7 +82,7 @@ class BatchesTest {
                 .POST(HttpRequest.BodyPublishers.ofByteArray(JSON.writeValueAsBytes(Map.of("files", files(1)))))
                 .build();
         assertThat(HTTP.send(request, HttpResponse.BodyHandlers.ofString()).body())
-                .contains("If-None-Match does not apply to a batch");
+                .contains("does not take the header 'If-None-Match: *'", "store each file with a PUT");
         assertThat(volume.stat("f0", CallOptions.DEFAULT)).isEmpty();
     }
 

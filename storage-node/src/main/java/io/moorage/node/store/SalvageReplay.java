@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * advances, so that no version is given out twice. Not thread-safe.
  */
 @NullMarked
-public final class LogReplay {
-    private static final Logger LOG = LoggerFactory.getLogger(LogReplay.class);
+public final class SalvageReplay {
+    private static final Logger LOG = LoggerFactory.getLogger(SalvageReplay.class);
 
     private final KeyValueStore records;
     private final LostAndFound losses;
@@ -36,7 +36,7 @@ public final class LogReplay {
      * @param records from {@link StateRepair#begin}
      * @param firstUnanswered no command from this log index on was ever applied, so that omitting it loses nothing
      */
-    public LogReplay(KeyValueStore records, LostAndFound losses, long firstUnanswered) {
+    public SalvageReplay(KeyValueStore records, LostAndFound losses, long firstUnanswered) {
         this.records = records;
         this.losses = losses;
         this.firstUnanswered = firstUnanswered;
