@@ -190,7 +190,6 @@ class OptionPairsTest {
                         "omit --region",
                         azure + " --addressing-style Path",
                         "omit --region and --addressing-style",
-                        
                         "up --nodes 0 --tls --no-tls",
                         "tls",
                         "serve --port 0 --api " + url(),
@@ -202,8 +201,8 @@ class OptionPairsTest {
                     assertThat(said.toString(UTF_8)).as(line).contains(remedy);
                 });
         assertThat(send("kv lock v:n true --ttl 9s")).isNotEmpty();
-assertThat(said.toString(UTF_8)).contains("then --, then the command");
-assertThat(send("kv lock v:n -- true --debug -- a")).isNotEmpty();
+        assertThat(said.toString(UTF_8)).contains("then --, then the command");
+        assertThat(send("kv lock v:n -- true --debug -- a")).isNotEmpty();
     }
 
     @Test

@@ -1,13 +1,12 @@
 package io.moorage.it;
 
-import org.slf4j.LoggerFactory;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.Level;
 import static io.moorage.it.RestClient.assertStatus;
 import static io.moorage.it.RestClient.json;
 import static io.moorage.it.RestClient.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
@@ -28,6 +27,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends each changing operation every parameter and header that {@code openapi.yaml} has, each with a value that cannot be obeyed. An
@@ -116,10 +116,10 @@ class DeclaredRequestsTest {
 
     private static final Logger ROOT = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
 
-/** The examples change the level of this JVM, on which the audit log of later tests depends. */
-private static final Level LEVEL = ROOT.getLevel();
+    /** The examples change the level of this JVM, on which the audit log of later tests depends. */
+    private static final Level LEVEL = ROOT.getLevel();
 
-@TempDir
+    @TempDir
     static Path directory;
 
     private static RestCluster cluster;
@@ -156,7 +156,7 @@ private static final Level LEVEL = ROOT.getLevel();
     @AfterAll
     static void stop() {
         ROOT.setLevel(LEVEL);
-cluster.close();
+        cluster.close();
     }
 
     private record Request(String method, String target, String body) {
