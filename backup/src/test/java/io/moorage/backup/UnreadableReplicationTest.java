@@ -16,6 +16,7 @@ import io.moorage.client.replication.WriteLeases;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.SiteCheckpoint;
+import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.OneNodeCluster;
 import io.moorage.testkit.TestFiles;
 import java.io.ByteArrayInputStream;
@@ -27,12 +28,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import net.jqwik.api.EdgeCasesMode;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.lifecycle.AfterContainer;
+import net.jqwik.api.lifecycle.BeforeContainer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Replicates files that cannot be read, because the client lacks their key. */
 class UnreadableReplicationTest {
@@ -124,10 +129,31 @@ class UnreadableReplicationTest {
         assertThat(west.stat("moved7 sound", CALL)).as("it is sent once").isEqualTo(sound);
     }
 
+    /** jqwik runs no extensions of Jupiter. */
+    @BeforeContainer
+    static void startForProperties() throws Exception {
+        CLUSTER.beforeAll(null);
+    }
+
+    @AfterContainer
+    static void stopAfterProperties() throws Exception {
+        CLUSTER.afterAll(null);
+    }
+
+    @Property(tries = 8, seed = "2", shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
+    void earlierCopySurvivesTheReuseOfItsName(@ForAll long seed) throws Exception {
+        UnreadableReplicationTest sites = new UnreadableReplicationTest();
+        sites.directory = Files.createTempDirectory("moorage-keys");
+        try {
+            sites.pair();
+            sites.reuseNames(seed);
+        } finally {
+            DiskDamage.deleteTree(sites.directory);
+        }
+    }
+
     /** Draws rotations, swaps, writes and deletions around one damaged file. Only its earlier copy has one byte. */
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
-    void earlierCopySurvivesTheReuseOfItsName(int seed) throws Exception {
+    private void reuseNames(long seed) throws Exception {
         Random random = new Random(seed);
         putUnreadable(1);
         String damaged = "lost0";

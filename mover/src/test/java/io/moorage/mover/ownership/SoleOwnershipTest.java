@@ -12,11 +12,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import java.util.stream.LongStream;
+import net.jqwik.api.EdgeCasesMode;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.ShrinkingMode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Copies, restarts and confirms clusters at random. The model is the one cluster that the user regards as the owner. */
 class SoleOwnershipTest {
@@ -89,13 +90,12 @@ class SoleOwnershipTest {
         }
     }
 
-    static LongStream seeds() {
-        return new Random(2).longs(100);
+    @Property(tries = 100, seed = "2", shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
+    void onlyTheOwnerDeletesAndTriedCopiesDoNotHinderIt(@ForAll long seed) {
+        new SoleOwnershipTest().copyAndConfirm(seed);
     }
 
-    @ParameterizedTest
-    @MethodSource("seeds")
-    void onlyTheOwnerDeletesAndTriedCopiesDoNotHinderIt(long seed) {
+    private void copyAndConfirm(long seed) {
         random.setSeed(seed);
         Site owner = new Site(new Residence("first", List.of("a", "b"), 0));
         List<Site> sites = new ArrayList<>(List.of(owner));
