@@ -70,11 +70,12 @@ public final class TestUsers implements Users {
         return limit(add(name, role, grants, List.of()), limits);
     }
 
+    /** Each rotation gives the same secret, so that tests can compare two calls. */
     @Override
     public AccessKey rotateKey(String name, boolean revokesFormer) {
         return keys.compute(
                 byName(name).orElseThrow().accessKeyId(),
-                (id, key) -> new AccessKey(id, key.secret() + "-next", key.user()));
+                (id, key) -> new AccessKey(id, "next-secret-of-" + name, key.user()));
     }
 
     @Override
