@@ -90,7 +90,7 @@
     <caffeine.version>3.3.1</caffeine.version>
     <conscrypt.version>2.10.0</conscrypt.version>
     <cel.version>0.15.0</cel.version>
-    <fabric8.version>7.5.2</fabric8.version>
+    <fabric8.version>7.8.0</fabric8.version>
     <commonmark.version>0.33.0</commonmark.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <!-- The last one that runs on a JDK 17. -->
@@ -108,7 +108,7 @@
     <jackson.version>2.23.0</jackson.version>
     <javalin.version>7.3.0</javalin.version>
     <jna.version>5.19.1</jna.version>
-    <josdk.version>5.2.3</josdk.version>
+    <josdk.version>5.5.0</josdk.version>
     <!-- The newest of the minor version that this Javalin is built with. -->
     <jetty.version>12.1.15</jetty.version>
     <jmh.version>1.37</jmh.version>
@@ -207,10 +207,13 @@
       </dependency>
       <dependency>
         <groupId>io.javaoperatorsdk</groupId>
-        <artifactId>operator-framework-bom</artifactId>
+        <artifactId>operator-framework-core</artifactId>
         <version>${josdk.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.javaoperatorsdk</groupId>
+        <artifactId>micrometer-support</artifactId>
+        <version>${josdk.version}</version>
       </dependency>
       <dependency>
         <groupId>io.moorage</groupId>

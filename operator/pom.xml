@@ -43,7 +43,7 @@
     </dependency>
     <dependency>
       <groupId>io.javaoperatorsdk</groupId>
-      <artifactId>operator-framework</artifactId>
+      <artifactId>operator-framework-core</artifactId>
       <exclusions>
         <!-- The JDK's own HTTP client does, without an event loop of its own. -->
         <exclusion>
