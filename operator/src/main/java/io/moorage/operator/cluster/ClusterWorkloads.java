@@ -166,11 +166,18 @@ final class ClusterWorkloads {
         update.stuck().ifPresent(why -> events.warning(round.cluster, "UpdateStuck", why));
     }
 
+    /** Ends the cluster's {@link UpdateTurn} if its update is complete, so that the next cluster may begin. */
+    void finishUpdateTurn(ClusterRound round) {
+        if (isUpdated(round)) {
+            round.turn = round.turn.finished();
+        }
+    }
+
     /**
      * Whether all storage nodes and API servers have the template that is in Kubernetes, and all groups are at full strength. A template that
      * Kubernetes rejects counts as updated: no pod runs it, so other clusters need not wait until it is corrected.
      */
-    boolean isUpdated(ClusterRound round) {
+    private boolean isUpdated(ClusterRound round) {
         return !round.objectsChanged
                 && round.pendingObjects.isEmpty()
                 && round.groupProblems.isEmpty()

@@ -35,7 +35,6 @@ import io.moorage.operator.cluster.certificates.ClusterCertificates.FormerKeyUse
 import io.moorage.operator.cluster.groups.GroupManager;
 import io.moorage.operator.cluster.groups.GroupTasks;
 import io.moorage.operator.cluster.resources.ClusterResources.Platform;
-import io.moorage.operator.cluster.resources.HeldPods;
 import io.moorage.operator.cluster.resources.UnappliableException;
 import io.moorage.operator.common.ClusterClients;
 import io.moorage.operator.common.CustomResources;
@@ -76,26 +75,7 @@ import org.slf4j.LoggerFactory;
  * the last one, 1 s while something is being changed, and at once when a watched object changes or a change of a group
  * ends.
  *
- * <p>The steps of a round, in their order:
- *
- * <ol>
- *   <li>{@link ClusterCertificates} issues and renews certificates.
- *   <li>{@link NodeCount} decides how many storage nodes there are. Nodes are drained before they are removed.
- *   <li>{@link MachineDrains} decides which storage nodes may be evicted, and which must be emptied first.
- *   <li>{@link UpdateTurn} decides whether pods may be updated now, or wait for a window or for another cluster.
- *   <li>{@link ClusterWorkloads} creates and updates the Kubernetes objects. {@link HeldPods} leaves waiting pods as they are.
- *   <li>{@link ScrubSchedule} starts scrubs that are due.
- *   <li>{@link ClusterFormat} tells the storage nodes which store format they may use, before they get new groups.
- *   <li>{@link GroupManager} creates, heals and balances Raft groups, in threads of its own.
- *   <li>{@link KeyTasks} unlocks and locks encrypted groups, and changes their keys.
- *   <li>{@link RollingUpdate} deletes at most one outdated pod, and only while all groups are at full strength. Nodes of
- *       versions before TLS restart all at once.
- *   <li>{@link MoverSupervision} tells the mover about the cluster. The mover moves, rewrites, frees and audits extents.
- *   <li>{@link DiskReplacement} gives up a disk whose machine was lost or drained.
- *   <li>{@link DeletedVolumes} deletes data whose Volume or Snapshot was deleted.
- *   <li>{@link DiskGrowth} enlarges disks that fill up.
- *   <li>{@link NodeAutoscaler} changes spec.nodes, and only while nothing else changes.
- * </ol>
+ * <p>{@link #runRound} has the steps of a round, in their order.
  *
  * <p>When a StorageCluster is deleted, Kubernetes deletes the objects that it owns.
  *
@@ -200,15 +180,55 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
             // Kubernetes deletes the cluster's objects before the cluster; they must not be created again.
             return UpdateControl.noUpdate();
         }
-        Instant now = clock.instant();
+        return runRound(cluster, context, clock.instant());
+    }
+
+    private UpdateControl<StorageCluster> runRound(
+            StorageCluster cluster, Context<StorageCluster> context, Instant now) {
+        KubernetesClient kubernetes = context.getClient();
         boolean paused = CustomResources.isPaused(cluster);
         List<Pod> pods = informers.get(cluster, Pod.class);
-        // One process needs no certificates for its groups. So the first round starts those, and the second one,
-        // meanwhile, makes these.
-        boolean defersCertificates = oneProcess.isPresent() && cluster.getStatus() == null;
-        CertificateRound tls = defersCertificates
-                ? new CertificateRound(new TlsStatus(null, null, null), Optional.empty(), true)
-                : reconcileCertificates(cluster, pods, context, now);
+
+        CertificateRound tls = reconcileCertificates(cluster, pods, context, now);
+        ClusterRound round = observe(cluster, tls, pods, kubernetes, now);
+        scrubs.reportDamage(cluster, round.snapshot.nodes());
+        if (!paused) {
+            workloads.applyResources(round, context);
+            reportMistakesInSpec(round);
+            List<NodeReport> nodes = round.snapshot.nodes();
+            if (nodes.isEmpty() || round.tls == null) {
+                round.busy = true;
+            } else if (round.hasNodesWithoutCertificate()) {
+                restartNodesWithoutCertificate(round, kubernetes);
+            } else {
+                MoorageClient client = observer.client(cluster, nodes.size(), round.nodePods);
+                scrubs.start(cluster, client.admin(), nodes, now);
+                // Nodes must know which store format they may use before they get new groups.
+                round.format.announce(cluster, client.admin(), nodes, events);
+                manageGroups(round, client);
+                // The steps for keys and for the mover need to know whether this step restarts a node.
+                workloads.rollOut(round, kubernetes);
+                manageKeys(round, client);
+                checkS3Keys(round, client, kubernetes);
+                deleteUnclaimedData(round);
+                replaceLostDisk(round, kubernetes);
+            }
+            workloads.finishUpdateTurn(round);
+        }
+        String moverAddress = oneProcess.isPresent() ? InProcess.MOVER : Names.moverAddress(cluster, pods);
+        assignMover(round, moverAddress);
+        StorageClusterStatus status = assembleStatus(round, moverAddress, paused);
+        if (!paused) {
+            // Larger disks come before more nodes, because no data has to move.
+            boolean disksGrow = DiskGrowth.step(cluster, round.snapshot.nodes(), round.claims, kubernetes, events, now);
+            status = autoscale(round, status, disksGrow, kubernetes);
+        }
+        return publish(round, status).rescheduleAfter(pauseAfter(round));
+    }
+
+    /** Queries the storage nodes, and decides which of them stay and which must be emptied. */
+    private ClusterRound observe(
+            StorageCluster cluster, CertificateRound tls, List<Pod> pods, KubernetesClient kubernetes, Instant now) {
         Map<Boolean, List<Pod>> podsByIsNode = pods.stream()
                 .filter(pod -> !Names.isOf(pod, Names.MOVER))
                 .collect(Collectors.partitioningBy(
@@ -222,22 +242,18 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 : observer.observe(cluster, replicas, podsByIsNode.get(true), now);
         NodeCount nodeCount = NodeCount.decide(cluster, replicas, snapshot);
         ClusterRound round = new ClusterRound(cluster, tls.status(), snapshot, podsByIsNode, nodeCount, informers, now);
-        round.draining.addAll(MachineDrains.nodesToEmpty(cluster, round.nodePods, context.getClient()));
+        round.draining.addAll(MachineDrains.nodesToEmpty(cluster, round.nodePods, kubernetes));
         round.nodeRefusal = informers.get(cluster, StatefulSet.class).stream()
-                .flatMap(set -> PodRefusals.ofStatefulSet(set, round.nodePods, context.getClient()).stream())
+                .flatMap(set -> PodRefusals.ofStatefulSet(set, round.nodePods, kubernetes).stream())
                 .findFirst();
         round.oneProcess = oneProcess;
         round.busy = tls.busy();
         tls.problem().ifPresent(problem -> round.report(events, problem.reason(), problem.message()));
-        scrubs.reportDamage(cluster, snapshot.nodes());
-        if (!paused) {
-            act(round, context);
-            if (workloads.isUpdated(round)) {
-                round.turn = round.turn.finished();
-            }
-        }
-        String moverAddress = oneProcess.isPresent() ? InProcess.MOVER : Names.moverAddress(cluster, pods);
-        assignMover(round, moverAddress);
+        return round;
+    }
+
+    private StorageClusterStatus assembleStatus(ClusterRound round, String moverAddress, boolean paused) {
+        StorageCluster cluster = round.cluster;
         StorageClusterStatus status = ClusterStatusAssembler.status(
                 round,
                 groupTasks,
@@ -249,31 +265,46 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                         .findFirst(),
                 informers.get(cluster, Service.class),
                 paused);
-        status = StorageClusterStatusBuilder.builder(status)
+        return StorageClusterStatusBuilder.builder(status)
                 .coldStores(coldTier.status(cluster, mover.coldSurvey(cluster)))
                 .healing(mover.healing(cluster).orElse(null))
                 .moverAddress(moverAddress)
                 .volumesWithLostKeys(s3KeyCheck(cluster).verdict().volumes())
                 .build();
-        if (!paused) {
-            status = autoscale(round, status, context.getClient());
-        }
-        metrics.update(cluster, status, round.promisedBytes, now);
-        Duration idle = oneProcess.isPresent() ? ONE_PROCESS_IDLE_INTERVAL : IDLE_INTERVAL;
-        Duration next = defersCertificates
-                ? Duration.ZERO
-                : round.busy || round.keysChange || replicas == 0 ? BUSY_INTERVAL : idle;
+    }
+
+    /** Writes the status to the metrics, to events and to the resource. */
+    private UpdateControl<StorageCluster> publish(ClusterRound round, StorageClusterStatus status) {
+        StorageCluster cluster = round.cluster;
+        metrics.update(cluster, status, round.promisedBytes, round.now);
         if (status.equals(cluster.getStatus())) {
-            return UpdateControl.<StorageCluster>noUpdate().rescheduleAfter(next);
+            return UpdateControl.noUpdate();
         }
         ClusterConditions.recordChanges(events, cluster, status);
-        return UpdateControl.patchStatus(CustomResources.statusPatch(cluster, new StorageCluster(), status))
-                .rescheduleAfter(next);
+        return UpdateControl.patchStatus(CustomResources.statusPatch(cluster, new StorageCluster(), status));
+    }
+
+    private Duration pauseAfter(ClusterRound round) {
+        if (defersCertificates(round.cluster)) {
+            return Duration.ZERO;
+        }
+        if (round.busy || round.keysChange || round.snapshot.nodes().isEmpty()) {
+            return BUSY_INTERVAL;
+        }
+        return oneProcess.isPresent() ? ONE_PROCESS_IDLE_INTERVAL : IDLE_INTERVAL;
+    }
+
+    /** One process needs no certificates for its groups. So its first round starts the groups, and its second makes the certificates. */
+    private boolean defersCertificates(StorageCluster cluster) {
+        return oneProcess.isPresent() && cluster.getStatus() == null;
     }
 
     /** Runs for a paused cluster too, which would otherwise fail when its certificates expire. */
     private CertificateRound reconcileCertificates(
             StorageCluster cluster, List<Pod> pods, Context<StorageCluster> context, Instant now) {
+        if (defersCertificates(cluster)) {
+            return new CertificateRound(new TlsStatus(null, null, null), Optional.empty(), true);
+        }
         try {
             return certificates.reconcile(cluster, pods, formerKeyUse(cluster), context, now);
         } catch (UnappliableException e) {
@@ -295,30 +326,23 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         return s3KeyChecks.computeIfAbsent(cluster.getMetadata().getUid(), uid -> new S3KeyCheck());
     }
 
-    private void act(ClusterRound round, Context<StorageCluster> context) {
-        workloads.applyResources(round, context);
+    private void reportMistakesInSpec(ClusterRound round) {
         ScrubSchedule.findMistake(round.cluster, round.now)
                 .ifPresent(mistake -> round.report(events, "InvalidSchedule", mistake));
         UpdateTurn.findMistake(round.cluster, round.now)
                 .ifPresent(mistake -> round.report(events, "InvalidSchedule", mistake));
         round.nodeCount.refused().ifPresent(why -> round.report(events, "ScaleDownRefused", why));
-        List<NodeReport> nodes = round.snapshot.nodes();
-        if (nodes.isEmpty() || round.tls == null) {
-            round.busy = true;
-            return;
-        }
-        if (round.hasNodesWithoutCertificate()) {
-            // These nodes are healthy but cannot be called, so their replicas must not be replaced.
-            workloads.rollOut(round, context.getClient());
-            round.update
-                    .flatMap(RollingUpdate::status)
-                    .ifPresent(update ->
-                            round.problems.add(new Explanation("NodesWithoutCertificates", update.message())));
-            return;
-        }
-        MoorageClient client = observer.client(round.cluster, nodes.size(), round.nodePods);
-        scrubs.start(round.cluster, client.admin(), nodes, round.now);
-        round.format.announce(round.cluster, client.admin(), nodes, events);
+    }
+
+    /** Nodes of versions before TLS are healthy but cannot be called, so their replicas must not be replaced. */
+    private void restartNodesWithoutCertificate(ClusterRound round, KubernetesClient kubernetes) {
+        workloads.rollOut(round, kubernetes);
+        round.update
+                .flatMap(RollingUpdate::status)
+                .ifPresent(update -> round.problems.add(new Explanation("NodesWithoutCertificates", update.message())));
+    }
+
+    private void manageGroups(ClusterRound round, MoorageClient client) {
         ResourceID id = ResourceID.fromResource(round.cluster);
         GroupManager.GroupChanges changes = groupManager.manage(
                 round.cluster,
@@ -332,10 +356,9 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         round.groupWaits = changes.waits();
 
         changes.blocked().forEach(blocked -> round.report(events, "GroupsBlocked", blocked));
-        workloads.rollOut(round, context.getClient());
-        manageKeys(round, client);
-        checkS3Keys(round, client, context.getClient());
-        deleteUnclaimedData(round);
+    }
+
+    private void replaceLostDisk(ClusterRound round, KubernetesClient kubernetes) {
         DiskReplacement.decide(
                         round.cluster,
                         round.snapshot,
@@ -343,7 +366,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                         round.nodePods,
                         round.claims,
                         round.now)
-                .ifPresent(replacement -> replaceDisk(round, replacement, context.getClient()));
+                .ifPresent(replacement -> replaceDisk(round, replacement, kubernetes));
     }
 
     private void assignMover(ClusterRound round, String address) {
@@ -434,12 +457,11 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     }
 
     private StorageClusterStatus autoscale(
-            ClusterRound round, StorageClusterStatus status, KubernetesClient kubernetes) {
-        // Larger disks come first, because no data has to move; but they may take too long.
-        boolean awaitsDisks =
-                DiskGrowth.step(round.cluster, round.snapshot.nodes(), round.claims, kubernetes, events, round.now)
-                        && status.conditions().stream()
-                                .noneMatch(condition -> condition.getReason().equals(ClusterConditions.DISKS_FILLING));
+            ClusterRound round, StorageClusterStatus status, boolean disksGrow, KubernetesClient kubernetes) {
+        // Disks that are nearly full may not grow in time.
+        boolean awaitsDisks = disksGrow
+                && status.conditions().stream()
+                        .noneMatch(condition -> condition.getReason().equals(ClusterConditions.DISKS_FILLING));
         boolean settled = !awaitsDisks && !round.busy && round.groupProblems.isEmpty() && round.problems.isEmpty();
         Optional<NodeAutoscaler> change = NodeAutoscaler.decide(round.cluster, status, settled, round.now);
         if (change.isEmpty()) {
