@@ -25,7 +25,6 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class TestCodeFlow {
     private static final String SENDS_ISS = "authorization_response_iss_parameter_supported";
-    private static final String ACCESS_TOKEN = "access-token-of-ann";
 
     private final TestIssuer issuer;
     private final Map<String, Object> announced = new ConcurrentHashMap<>();
@@ -35,6 +34,7 @@ public final class TestCodeFlow {
     private volatile Map<String, Object> userInfo = Map.of();
     private volatile List<String> clientScopes = List.of("openid");
     private volatile String secretMethod = "none";
+    private volatile String accessToken = "access-token-of-ann";
     private volatile String secret = "";
     private volatile boolean isSinglePageApplication;
 
@@ -78,6 +78,12 @@ public final class TestCodeFlow {
         idClaims = inIdToken;
         userInfo = atUserInfo;
         return announce("userinfo_endpoint", issuer.url() + "/userinfo");
+    }
+
+    /** Like Keycloak: gives an access token that is a JWT with claims of its own. */
+    public TestCodeFlow signAccessToken(String subject, Map<String, Object> claims) {
+        accessToken = issuer.token(subject, "account", claims);
+        return this;
     }
 
     /** Like Google: demands a secret also with PKCE. The method is client_secret_basic or client_secret_post. */
@@ -137,10 +143,7 @@ public final class TestCodeFlow {
             authorizations.remove(code);
             Map<String, Object> claims = new HashMap<>(idClaims);
             claims.put("nonce", request.getOrDefault("nonce", ""));
-            answer(
-                    exchange,
-                    200,
-                    Map.of("id_token", issuer.token("ann", client, claims), "access_token", ACCESS_TOKEN));
+            answer(exchange, 200, Map.of("id_token", issuer.token("ann", client, claims), "access_token", accessToken));
         }
     }
 
@@ -162,8 +165,7 @@ public final class TestCodeFlow {
 
     private void describeUser(HttpExchange exchange) throws IOException {
         boolean isAllowed = !userInfo.isEmpty()
-                && ("Bearer " + ACCESS_TOKEN)
-                        .equals(exchange.getRequestHeaders().getFirst("Authorization"));
+                && ("Bearer " + accessToken).equals(exchange.getRequestHeaders().getFirst("Authorization"));
         answer(exchange, isAllowed ? 200 : 401, isAllowed ? userInfo : Map.of());
     }
 

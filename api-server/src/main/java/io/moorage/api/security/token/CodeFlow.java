@@ -173,8 +173,10 @@ public final class CodeFlow {
                             Map.of("client_id", issuer.audience()))
                     .flatMap(parameters -> client.signOutUrl(parameters).stream())
                     .toList();
+            JWTClaimsSet described = withUserInfo(issuer, claims, issued.accessToken());
             return new SignedIn(
-                    TokenVerifier.user(issuer, withUserInfo(issuer, claims, issued.accessToken())), signOutUrls);
+                    TokenVerifier.user(issuer, withGroupsOfAccessToken(issuer, described, issued.accessToken())),
+                    signOutUrls);
         } catch (IOException | ParseException e) {
             throw unavailable(issuer, Reasons.of(e));
         }
@@ -183,8 +185,8 @@ public final class CodeFlow {
     /** Adds the name and the groups if the ID token lacks them, as it may (OpenID Connect Core 1.0, section 5.4) and does at Okta. */
     private JWTClaimsSet withUserInfo(OidcIssuer issuer, JWTClaimsSet claims, String accessToken)
             throws InvalidTokenException {
-        boolean hasName = claims.getClaim(issuer.usernameClaim()) != null;
-        boolean hasGroups = claims.getClaim(issuer.groupsClaim()) != null;
+        boolean hasName = NestedClaims.find(claims, issuer.usernameClaim()) != null;
+        boolean hasGroups = NestedClaims.find(claims, issuer.groupsClaim()) != null;
         Optional<JWTClaimsSet> info;
         try {
             info = hasName && hasGroups ? Optional.empty() : client(issuer).userInfo(accessToken);
@@ -192,7 +194,7 @@ public final class CodeFlow {
             if (!hasName) {
                 throw unavailable(issuer, Reasons.of(e));
             }
-            // Groups only add rights, and some issuers have none.
+            // Some issuers have no groups, and refuse every request for UserInfo.
             LOG.warn(
                     "cannot ask issuer '{}' for the groups of a user: {}",
                     issuer.url(),
@@ -208,14 +210,33 @@ public final class CodeFlow {
         }
         JWTClaimsSet.Builder all = new JWTClaimsSet.Builder(claims);
         if (!hasName) {
-            all.claim(issuer.usernameClaim(), info.get().getClaim(issuer.usernameClaim()));
+            all.claim(issuer.usernameClaim(), NestedClaims.find(info.get(), issuer.usernameClaim()));
             Optional.ofNullable(info.get().getClaim("email_verified"))
                     .ifPresent(value -> all.claim("email_verified", value));
         }
         if (!hasGroups) {
-            all.claim(issuer.groupsClaim(), info.get().getClaim(issuer.groupsClaim()));
+            all.claim(issuer.groupsClaim(), NestedClaims.find(info.get(), issuer.groupsClaim()));
         }
         return all.build();
+    }
+
+    /** By default, Keycloak puts roles only into the access token. That token came straight from the issuer, so TLS vouches for it. */
+    private static JWTClaimsSet withGroupsOfAccessToken(OidcIssuer issuer, JWTClaimsSet claims, String accessToken) {
+        if (NestedClaims.find(claims, issuer.groupsClaim()) != null) {
+            return claims;
+        }
+        try {
+            JWTClaimsSet access = SignedJWT.parse(accessToken).getJWTClaimsSet();
+            return issuer.url().equals(access.getIssuer())
+                            && claims.getSubject().equals(access.getSubject())
+                    ? new JWTClaimsSet.Builder(claims)
+                            .claim(issuer.groupsClaim(), NestedClaims.find(access, issuer.groupsClaim()))
+                            .build()
+                    : claims;
+        } catch (ParseException e) {
+            // An access token need not be a JWT.
+            return claims;
+        }
     }
 
     private String clientSecret(OidcIssuer issuer) {

@@ -178,9 +178,9 @@ public final class TokenVerifier {
         return identity(claims.getSubject(), claims, List.of(subject));
     }
 
-    static Identity user(OidcIssuer issuer, JWTClaimsSet claims) throws InvalidTokenException, ParseException {
+    static Identity user(OidcIssuer issuer, JWTClaimsSet claims) throws InvalidTokenException {
         String claim = issuer.usernameClaim();
-        String name = claims.getStringClaim(claim);
+        String name = NestedClaims.find(claims, claim) instanceof String text ? text : null;
         if (name == null || name.isBlank() || name.length() > MAX_NAME_LENGTH || !isPrintable(name)) {
             throw InvalidTokenException.invalid("the token has no user name: claim '" + claim + "' must have 1 to "
                     + MAX_NAME_LENGTH + " printable characters");
@@ -205,12 +205,18 @@ public final class TokenVerifier {
     }
 
     /** Some issuers send a single group as a string. */
-    private static List<String> groups(JWTClaimsSet claims, String claim) throws ParseException {
-        Object value = claims.getClaim(claim);
+    private static List<String> groups(JWTClaimsSet claims, String claim) throws InvalidTokenException {
+        Object value = NestedClaims.find(claims, claim);
         if (value == null) {
             return List.of();
         }
-        return value instanceof String group ? List.of(group) : claims.getStringListClaim(claim);
+        List<?> groups = value instanceof List<?> several ? several : List.of(value);
+        if (!groups.stream().allMatch(String.class::isInstance)) {
+            throw InvalidTokenException.invalid(
+                    "claim '" + claim
+                            + "' has a wrong type; set groupsClaim in spec.api.oidc to a list of names, such as realm_access.roles");
+        }
+        return groups.stream().map(String.class::cast).toList();
     }
 
     private static boolean isPrintable(String name) {

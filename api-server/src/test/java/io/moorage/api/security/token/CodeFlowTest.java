@@ -205,4 +205,19 @@ class CodeFlowTest {
         assertThatThrownBy(() -> tokens.verify(query.get("id_token_hint")))
                 .hasMessageContaining("sign-in to the console");
     }
+
+    @Test
+    void nestedRolesComeFromEitherTokenOrFromUserInfo() throws Exception {
+        configured.set(
+                0, new OidcIssuer(server.issuer().url(), CLIENT, "sub", "realm_access.roles", "", AUTHORITY.pem()));
+        Map<String, Object> roles = Map.of("sub", "ann", "realm_access", Map.of("roles", List.of("sales")));
+        issuer.splitClaims(roles, Map.of());
+        assertThat(names()).containsExactly("ann", "sales");
+        issuer.splitClaims(Map.of(), roles);
+        assertThat(names()).containsExactly("ann", "sales");
+        issuer.splitClaims(Map.of(), Map.of("sub", "ann")).signAccessToken("ann", roles);
+        assertThat(names()).containsExactly("ann", "sales");
+        issuer.signAccessToken("bob", Map.of("realm_access", roles.get("realm_access")));
+        assertThat(names()).containsExactly("ann");
+    }
 }

@@ -131,7 +131,7 @@ class TokenVerifierTest {
         refuse(people.token("ann", "mail", Map.of()), "claim 'email'");
         refuse(people.token("ann", "mail", Map.of("email", "a\nb")), "claim 'email'");
         refuse(people.token("ann", "mail", Map.of("email", "a@b.example", "email_verified", false)), "not verified");
-        refuse(people.token("ann", "mail", Map.of("email", List.of("a"))), "wrong type");
+        refuse(people.token("ann", "mail", Map.of("email", List.of("a"))), "no user name");
         refuse(cluster.token("system:node:one", "moorage", Map.of()), "ServiceAccount");
     }
 
@@ -238,5 +238,29 @@ class TokenVerifierTest {
         assertThatThrownBy(() -> verifier.verify(token))
                 .isInstanceOf(InvalidTokenException.class)
                 .hasMessageContaining(message);
+    }
+
+    @Test
+    void claimsMayBeNestedAndHaveDotsInTheirNames() throws Exception {
+        configured.set(
+                0,
+                new OidcIssuer(
+                        people.url(),
+                        CLIENT,
+                        "user.name",
+                        "a.b.c",
+                        "",
+                        configured.get(0).caCertificates()));
+        Map<String, String> user = Map.of("name", "ann");
+        for (Map<String, Object> claims : List.<Map<String, Object>>of(
+                Map.of("user", user, "a", Map.of("b", Map.of("c", List.of("sales")))),
+                Map.of("user", user, "a", Map.of("b.c", "sales"), "a.b", Map.of()),
+                Map.of("user.name", "ann", "a.b.c", "sales", "a.b", Map.of("c", "other")))) {
+            assertThat(verifier.verify(people.token("1", CLIENT, claims)).subjects())
+                    .extracting(Subject::name)
+                    .containsExactly("ann", "sales");
+        }
+        assertThatThrownBy(() -> verifier.verify(people.token("1", CLIENT, Map.of("user", user, "a.b.c", user))))
+                .hasMessageContaining("claim 'a.b.c' has a wrong type");
     }
 }
