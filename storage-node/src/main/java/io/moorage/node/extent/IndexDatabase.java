@@ -93,6 +93,8 @@ final class IndexDatabase implements AutoCloseable {
         }
         Files.createDirectories(directory);
         options = new Options()
+                // On btrfs, preallocated space stays taken after the file is closed.
+                .setAllowFAllocate(false)
                 .setCreateIfMissing(true)
                 .setCompressionType(CompressionType.LZ4_COMPRESSION)
                 .setWriteBufferManager(resources.writeBuffers())

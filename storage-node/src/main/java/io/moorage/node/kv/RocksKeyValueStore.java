@@ -60,6 +60,8 @@ public final class RocksKeyValueStore implements KeyValueStore {
         this.movesBlobs = movesBlobs;
         batches = resources.writeBatches();
         DBOptions options = own(new DBOptions()
+                // On btrfs, preallocated space stays taken after the file is closed.
+                .setAllowFAllocate(false)
                 .setCreateIfMissing(true)
                 .setCreateMissingColumnFamilies(true)
                 .setAtomicFlush(true)
