@@ -7,7 +7,7 @@
 #   deploy/minikube.sh --delete    removes Moorage and the namespace storage, with all data; minikube keeps running
 #
 # Needs minikube, kubectl, helm and a JDK. It acts only on the profile MINIKUBE_PROFILE (minikube), whatever the current context is.
-# MINIKUBE_CPUS (4) and MINIKUBE_MEMORY (6g) apply when minikube creates that profile.
+# MINIKUBE_CPUS (2) and MINIKUBE_MEMORY (4g, or what Docker has) apply when minikube creates that profile.
 set -euo pipefail
 home=$(cd "$(dirname "$0")/.." && pwd)
 system=moorage-system namespace=storage profile=${MINIKUBE_PROFILE:-minikube}
@@ -25,19 +25,35 @@ done
 m() { minikube --profile "$profile" "$@"; }
 k() { kubectl --context "$profile" --namespace "$namespace" "$@"; }
 h() { helm --kube-context "$profile" --namespace "$system" "$@"; }
+machines() { k get nodes --output 'jsonpath={.items[*].metadata.name}'; }
+memory() { # minikube refuses more than Docker has, and a Docker that was given 4 GB reports a little less
+  local bytes
+  bytes=$(docker info --format '{{.MemTotal}}' 2>/dev/null) || true
+  if [[ $bytes =~ ^[1-9][0-9]*$ ]] && ((bytes >> 20 < 4096)); then echo "$((bytes >> 20))mb"; else echo 4g; fi
+}
 
 if [ "${1:-}" = --delete ]; then
   m status >/dev/null 2>&1 || { echo "nothing was deleted, because minikube's profile $profile is not running; start it first" >&2; exit 1; }
   h uninstall moorage --ignore-not-found --wait
   k delete namespace "$namespace" "$system" --ignore-not-found
   k delete --kustomize "$home/charts/moorage/crds" --ignore-not-found
+  # minikube's provisioner deletes only the disks that it has made since its own start, and gives the others to the next claim of that name.
+  disks=$(k get persistentvolumes --output "jsonpath={.items[?(@.spec.claimRef.namespace=='$namespace')].metadata.name}")
+  for disk in $disks; do k delete persistentvolume "$disk" --ignore-not-found --wait=false; done
+  names=$(machines)
+  for machine in $names; do m ssh --node "$machine" -- sudo rm -rf "/tmp/hostpath-provisioner/$namespace"; done
   exit
 fi
 
 m status >/dev/null 2>&1 || {
   say "starting minikube"
-  m start --cpus "${MINIKUBE_CPUS:-4}" --memory "${MINIKUBE_MEMORY:-6g}"
+  m start --cpus "${MINIKUBE_CPUS:-2}" --memory "${MINIKUBE_MEMORY:-$(memory)}"
 }
+provisioners=$(k get storageclasses --output 'jsonpath={.items[*].provisioner}')
+if [[ $(machines) == *" "* && $provisioners == k8s.io/minikube-hostpath ]]; then
+  echo "the profile $profile has several machines, on which only root can write to minikube's disks; set MINIKUBE_PROFILE to a new name" >&2
+  exit 1
+fi
 # A new tag for each build, so that Kubernetes notices the change.
 tag=dev-$(date -u +%Y%m%d%H%M%S)
 architecture=$(k get nodes --output 'jsonpath={.items[0].status.nodeInfo.architecture}')
