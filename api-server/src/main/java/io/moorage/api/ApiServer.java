@@ -140,9 +140,7 @@ public final class ApiServer implements AutoCloseable {
                 registry);
         AtomicBoolean accessLog = new AtomicBoolean(config.log().access());
         AuditLog audit = new AuditLog(config.audit(), settings::mayBeEncrypted);
-        SSLContext tls = config.server().tlsDirectory() == null
-                ? null
-                : identity(config.server().tlsDirectory()).serverContext();
+        SSLContext tls = config.server().tlsDirectory() == null ? null : tlsForClients(config);
         s3 = new S3Server(
                 config,
                 plane,
@@ -208,6 +206,15 @@ public final class ApiServer implements AutoCloseable {
         if (config.metrics().port() >= 0) {
             others.add(metricsServer(config));
         }
+    }
+
+    private SSLContext tlsForClients(ApiConfig config) throws ConfigException {
+        TlsIdentity served = identity(config.server().tlsDirectory());
+        String own = config.tls().directory();
+        // Only `moorage serve` has no port for metrics. It has no Services either, whose names would need the cluster's certificate.
+        return own == null || own.equals(config.server().tlsDirectory()) || config.metrics().port() < 0
+                ? served.serverContext()
+                : served.serverContextWithFallback(identity(own));
     }
 
     private TlsIdentity identity(String directory) throws ConfigException {

@@ -115,7 +115,7 @@ record KeySecret(
      *
      * @param endpoint URL of S3, for the user's clients
      * @param restEndpoint URL of the REST API, which mounts use
-     * @param trusted CA certificates by which clients recognize the API servers; empty if a public CA has issued their certificate
+     * @param trusted CA certificates by which clients recognize the API servers; empty for those of the client's system
      */
     Secret toSecret(StorageUser user, String endpoint, String restEndpoint, String trusted) {
         Map<String, String> data = new TreeMap<>();

@@ -274,17 +274,26 @@ public final class TlsIdentity implements AutoCloseable {
      * ({@link javax.net.ssl.SSLParameters#setNeedClientAuth}) and {@link #PEER_PROTOCOL}: a context cannot.
      */
     public SSLContext serverContext(Set<PeerRole> allowedClients) {
-        SSLContext context = context(new TrustManager[] {peers(allowedClients)});
+        SSLContext context = context(keyManager, new TrustManager[] {peers(allowedClients)});
         context.getServerSessionContext().setSessionTimeout(PEER_SESSION_SECONDS);
         return context;
     }
 
     /** For an HTTPS server whose clients identify themselves in other ways. */
     public SSLContext serverContext() {
-        return context(null);
+        return context(keyManager, null);
     }
 
-    private SSLContext context(TrustManager[] clients) {
+    /** As {@link #serverContext()}, but presents another identity for the host names that only its certificate has. */
+    public SSLContext serverContextWithFallback(TlsIdentity fallback) {
+        return context(new CertificateChoice(this, fallback), null);
+    }
+
+    X509Certificate certificate() {
+        return certificate;
+    }
+
+    private static SSLContext context(KeyManager keyManager, TrustManager[] clients) {
         try {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(new KeyManager[] {keyManager}, clients, null);

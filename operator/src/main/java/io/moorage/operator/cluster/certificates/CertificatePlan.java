@@ -86,7 +86,7 @@ record CertificatePlan(
      * @param rotation value of the annotation moorage.io/rotate-ca; "" if there is none
      * @param ownAuthority name of the Secret with the user's own CA; empty: the operator makes one
      * @param own that CA with its key; empty if the Secret does not hold one
-     * @param clientTrust CAs by which clients check the API servers; empty: those of the cluster
+     * @param clientTrust CAs by which clients check the API servers, beside those of the cluster; "": clients use only their system's CAs
      * @param s3Key the {@link DefaultS3Key}; empty: API servers keep the one that they have
      */
     record Request(
@@ -135,9 +135,15 @@ record CertificatePlan(
                 news.add(describe(state));
             }
             certificates.put(TlsObject.AUTHORITY, state.issuer().certificate());
-            write(TlsObject.CLIENT_TRUST, Map.of(TRUSTED, request.clientTrust().orElseGet(state::trusted)));
+            write(TlsObject.CLIENT_TRUST, Map.of(TRUSTED, clientTrust(state)));
             request.names().forEach((object, names) -> writeCertificate(object, names, state));
             return new CertificatePlan(Optional.of(state), writes, certificates, List.copyOf(news));
+        }
+
+        private String clientTrust(AuthorityState state) {
+            return request.clientTrust()
+                    .map(given -> given.isEmpty() ? "" : given.strip() + "\n" + state.trusted())
+                    .orElseGet(state::trusted);
         }
 
         private void writeCertificate(TlsObject object, List<GeneralName> names, AuthorityState state) {

@@ -27,6 +27,7 @@ import io.moorage.operator.cluster.resources.Applier;
 import io.moorage.operator.cluster.resources.Applier.ApplyAction;
 import io.moorage.operator.cluster.resources.ClusterResources;
 import io.moorage.operator.cluster.resources.ClusterResources.HashedObject;
+import io.moorage.operator.common.ApiEndpoints;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
@@ -35,7 +36,9 @@ import io.moorage.operator.common.Names;
 import io.moorage.operator.common.OneProcess;
 import io.moorage.operator.common.Origin;
 import io.moorage.protocol.config.UserText;
+import io.moorage.protocol.tls.CertificateChoice;
 import io.moorage.protocol.tls.TlsIdentity;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -348,6 +351,15 @@ public final class ClusterCertificates implements AutoCloseable {
         return remaining.compareTo(CertificateAuthority.lifetime(certificate).dividedBy(6)) < 0;
     }
 
+    /** If the user's certificate is served inside Kubernetes too, and names no CA, a ca.crt would hide the CAs of a client's system. */
+    private static Optional<String> clientTrust(StorageCluster cluster, Map<String, String> given) {
+        String authorities = given.getOrDefault(CertificatePlan.TRUSTED, "").strip();
+        boolean isServedInside = CertificateChoice.covers(
+                PemText.certificates(given.get(CertificatePlan.CERTIFICATE)).get(0),
+                URI.create(ApiEndpoints.rest(cluster)).getHost());
+        return isServedInside || !authorities.isEmpty() ? Optional.of(authorities) : Optional.empty();
+    }
+
     private Request request(
             StorageCluster cluster,
             KubernetesClient kubernetes,
@@ -368,10 +380,7 @@ public final class ClusterCertificates implements AutoCloseable {
                             "spec.tls.caSecretName: Secret " + ownAuthority.get()
                                     + " does not hold the certificate (tls.crt) and key (tls.key) of a CA; create it or remove the field"));
         }
-        Optional<String> clientTrust = Optional.ofNullable(
-                        cluster.getSpec().api().tls())
-                .map(tls -> given.map(entries -> entries.get(CertificatePlan.TRUSTED))
-                        .orElse(""));
+        Optional<String> clientTrust = given.flatMap(entries -> clientTrust(cluster, entries));
         String name = cluster.getMetadata().getName();
         String namespace = cluster.getMetadata().getNamespace();
         Map<TlsObject, List<GeneralName>> names = new EnumMap<>(TlsObject.class);

@@ -2,6 +2,9 @@ package io.moorage.operator.cluster.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsServer;
+import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
@@ -15,10 +18,18 @@ import io.moorage.crds.TlsSpecBuilder;
 import io.moorage.operator.cluster.SnapshotBuilder;
 import io.moorage.operator.cluster.certificates.ClusterCertificates.CertificateRound;
 import io.moorage.operator.cluster.resources.TestContext;
+import io.moorage.operator.common.ApiEndpoints;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.testing.TestKubernetes;
+import io.moorage.protocol.config.ConfigException;
+import io.moorage.protocol.tls.CaCertificates;
 import io.moorage.protocol.tls.PeerRole;
+import io.moorage.protocol.tls.TlsIdentity;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -28,9 +39,15 @@ import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.GeneralName;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Certificates and CAs that the user brings: where they go, and what the operator says when they expire. */
 class ClusterCertificatesTest {
@@ -118,6 +135,53 @@ class ClusterCertificatesTest {
                 .isNotEqualTo(first);
     }
 
+    /** A client without a ca.crt trusts the CAs of its system, for which the company's CA stands here. */
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void clientsInsideAndOutsideVerifyTheServer(boolean hasInsideName, boolean namesAuthority) throws Exception {
+        cluster.setSpec(StorageClusterSpecBuilder.builder(cluster.getSpec()).tls(TlsSpecBuilder.builder().build()).build());
+        String inside = URI.create(ApiEndpoints.rest(cluster)).getHost();
+        String companyCa = PemText.of(List.of(company.certificate()));
+        List<GeneralName> names = Stream.of("*.example.org", hasInsideName ? inside : "example.org")
+                .map(name -> new GeneralName(GeneralName.dNSName, name))
+                .toList();
+        CertificateAuthority.Issued issued = company.issue("files", names, LIFETIME, start);
+        write(CERTIFICATE, issued.certificate(), issued.key(), namesAuthority ? companyCa : "");
+        round(start);
+        String trusted = kubernetes.get(ConfigMap.class, "main-ca").getData().get("ca.crt");
+
+        HttpsServer server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        try (TlsIdentity given = identity(CERTIFICATE);
+                TlsIdentity own = identity("main-api-tls")) {
+            server.setHttpsConfigurator(new HttpsConfigurator(given.serverContextWithFallback(own)));
+            server.start();
+            assertThat(verified(server, "files.example.org", companyCa)).matches(company::hasIssued);
+            // Clients that accepted the user's certificate before an upgrade still get it.
+            assertThat(company.hasIssued(verified(server, inside, trusted.isEmpty() ? companyCa : trusted)))
+                    .isEqualTo(hasInsideName);
+        } finally {
+            server.stop(0);
+        }
+    }
+
+    private TlsIdentity identity(String secret) throws ConfigException {
+        Map<String, String> files = ClusterCertificates.decode(kubernetes.get(Secret.class, secret));
+        return TlsIdentity.open(secret, name -> files.get(name).getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static X509Certificate verified(HttpsServer server, String host, String trusted) throws Exception {
+        int port = server.getAddress().getPort();
+        try (SSLSocket socket = (SSLSocket) CaCertificates.context(trusted)
+                .getSocketFactory()
+                .createSocket(new Socket(InetAddress.getLoopbackAddress(), port), host, port, true)) {
+            SSLParameters parameters = socket.getSSLParameters();
+            parameters.setEndpointIdentificationAlgorithm("HTTPS");
+            socket.setSSLParameters(parameters);
+            socket.startHandshake();
+            return (X509Certificate) socket.getSession().getPeerCertificates()[0];
+        }
+    }
+
     @SuppressWarnings("unchecked")
     private CertificateRound round(Instant now) {
         return certificates.reconcile(
@@ -141,12 +205,17 @@ class ClusterCertificatesTest {
     }
 
     private void write(String name, String certificate, String key) {
+        write(name, certificate, key, "");
+    }
+
+    private void write(String name, String certificate, String key, String authority) {
         kubernetes.create(new SecretBuilder()
                 .withNewMetadata()
                 .withName(name)
                 .endMetadata()
                 .addToData("tls.crt", base64(certificate))
                 .addToData("tls.key", base64(key))
+                .addToData("ca.crt", base64(authority))
                 .build());
     }
 
