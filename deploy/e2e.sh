@@ -31,6 +31,7 @@ step "install the operator with two replicas and check its permissions"
 create_namespaces
 kubectl create clusterrolebinding "$id" --clusterrole system:monitoring --serviceaccount "$namespace:default" >/dev/null
 install
+require_owner_checks
 helm test "$release" --namespace "$system" --logs --timeout 3m | grep -E '^(ok|FAILED)' | sed 's/^/   /'
 equal "ready replicas of the operator" "$(kubectl --namespace "$system" get deployment "$release" --output 'jsonpath={.status.readyReplicas}')" 2
 may() { kubectl --namespace "$namespace" auth can-i "$@" --as "system:serviceaccount:$system:$release" 2>/dev/null || true; }
@@ -52,6 +53,7 @@ say "$(get volume/early "{.status.conditions[?(@.type=='Ready')].reason}: {.stat
 wait_for 30 "an event about it" event Volume early Warning
 
 step "create a cluster of three nodes; the waiting volume becomes Ready"
+use_outside_certificate
 cluster | k apply --filename - >/dev/null
 wait_for "$patience" "the cluster is Ready" settled 3
 equal "pods" "$(k get statefulset/main-node --output 'jsonpath={.status.readyReplicas}')" 3
@@ -89,6 +91,12 @@ client put photos /work/tree tree/ /work/ledger
 client put photos /work/bulk bulk/ /work/ledger
 verify
 
+step "the outside name gets the user's certificate"
+k exec --stdin client -- sh -c 'cat >/work/outside.crt' <"$work/outside.crt"
+for number in 8000 9000; do
+  in_client "curl -sS -o /dev/null --cacert /work/outside.crt --connect-to ::main-api: https://files.example.org:$number/"
+done
+
 step "the operator writes nothing without need, reverts drift, and keeps foreign labels"
 written() { k get statefulset,deployment,service,configmap,poddisruptionbudget,networkpolicy,serviceaccount,role,rolebinding --selector moorage.io/cluster=main \
   --output 'jsonpath={range .items[*]}{.kind}/{.metadata.name} {.metadata.generation} {range .metadata.managedFields[?(@.manager=="moorage-operator")]}{.time}{end}{"\n"}{end}'; }
@@ -110,6 +118,15 @@ read -r rounds seconds <<<"$(reconciles)"
 # One per second: kubectl would slow down a reconciliation that runs at the same time.
 for i in $(seq 30); do k annotate pod/main-node-0 example.org/touched="$i" --overwrite >/dev/null; sleep 1; done
 number "reconcile of an unchanged cluster: $(reconciles | awk -v n="$rounds" -v s="$seconds" '$1 > n { printf "%.0f ms, the mean of %d", 1000 * ($2 - s) / ($1 - n), $1 - n }')"
+
+step "objects that have lost their owner, as in a restore, are adopted"
+owned() { k get statefulset,deployment,service,configmap,secret,poddisruptionbudget,networkpolicy,serviceaccount,role,rolebinding --output json |
+  jq --raw-output '.items[] | select(.metadata.ownerReferences[0].kind == "StorageCluster") | "\(.kind)/\(.metadata.name)"'; }
+owned >"$work/owned"
+while read -r object; do k patch "$object" --type merge --patch '{"metadata":{"ownerReferences":null}}' >/dev/null; done <"$work/owned"
+adopted() { owned | diff "$work/owned" -; }
+wait_for 90 "all objects have their owner again" adopted
+recovered
 
 step "kill the leader's pod during writes"
 : >"$work/put"

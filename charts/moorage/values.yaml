@@ -36,6 +36,8 @@ operator:
       memory: 512Mi
   # Additional options of the Java virtual machine.
   javaOptions: ""
+  # Additional variables, as in a container: [{name: HTTPS_PROXY, value: "http://proxy.example.org:3128"}]
+  env: []
   terminationGracePeriodSeconds: 30
   priorityClassName: ""
   nodeSelector: {}
@@ -82,7 +84,8 @@ podDisruptionBudget:
   maxUnavailable: 1
 
 # The operator serves metrics on port 9091 of its Service, by HTTPS, for Kubernetes tokens that may get the nonResourceURL
-# /metrics. So does each mount daemon. serviceMonitor and prometheusRule need the Prometheus operator.
+# /metrics. So does each mount daemon. serviceMonitor and prometheusRule need the Prometheus operator. The chart creates such a token for
+# Prometheus. With rbac.create=false, Prometheus sends its own instead, except on OpenShift.
 serviceMonitor:
   enabled: false
   interval: 30s

@@ -1,7 +1,7 @@
 # Shared by the tests on a real Kubernetes, which set $home before: output, assertions, a cluster, a client, and faults.
 #
 # The tests use the Kubernetes of KUBECONFIG, which needs a default StorageClass and room for ten small pods. They need
-# kubectl, helm and jq.
+# kubectl, helm, jq and openssl.
 #   E2E_IMAGE          image of the operator and the clusters; the machines must have it or be able to pull it (required)
 #   E2E_CHART          absolute path of a packed chart, such as that of a release; the chart of this checkout
 #   E2E_PULL_POLICY    imagePullPolicy of all pods; IfNotPresent
@@ -9,6 +9,7 @@
 #   E2E_DEFINITIONS    true: replace the custom resource definitions, which all namespaces share, by those of this checkout;
 #                      false: use the installed ones; true
 #   E2E_PATIENCE       time limit of a change to the cluster, in seconds; 300
+#   E2E_OWNER_CHECKS   false: accept a Kubernetes without the admission plugin OwnerReferencesPermissionEnforcement; true
 #   E2E_KEEP           1: delete nothing at the end
 #   E2E_MACHINES       label (KEY=VALUE) of five or more machines for the storage nodes. The test DRAINS them. The client needs
 #                      another machine. By default the test only evicts its own pods
@@ -192,6 +193,24 @@ create_namespaces() {
   kubectl label namespace "$system" "$namespace" pod-security.kubernetes.io/enforce=restricted >/dev/null
 }
 change() { k patch storagecluster "${2:-main}" --type merge --patch "{\"spec\":{$1}}" >/dev/null; } # FIELDS-AS-JSON [CLUSTER]
+use_outside_certificate() { # for the clusters that follow. Like one of a public CA, it has no name of a Service, and no ca.crt
+  openssl req -x509 -newkey rsa:2048 -nodes -days 90 -subj /CN=files.example.org -addext subjectAltName=DNS:files.example.org \
+    -keyout "$work/outside.key" -out "$work/outside.crt" 2>"$work/openssl" || die "openssl: $(cat "$work/openssl")"
+  k create secret tls files-tls --cert "$work/outside.crt" --key "$work/outside.key" >/dev/null
+  api_tls='tls: {secretName: files-tls}'
+}
+require_owner_checks() { # after install: the operator has no right to the finalizers of pods, so the plugin refuses this owner
+  [ "${E2E_OWNER_CHECKS:-true}" = true ] || { say "SKIPPED: OwnerReferencesPermissionEnforcement"; return; }
+  k create --dry-run=server --as "system:serviceaccount:$system:$release" --filename - >"$work/owner" 2>&1 <<YAML || true
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: owned
+  ownerReferences: [{apiVersion: v1, kind: Pod, name: owner, uid: "0", blockOwnerDeletion: true}]
+YAML
+  grep -q blockOwnerDeletion "$work/owner" ||
+    die "enable the admission plugin OwnerReferencesPermissionEnforcement, or set E2E_OWNER_CHECKS=false: $(cat "$work/owner")"
+}
 cluster() { # the StorageCluster at the beginning
   cat <<YAML
 apiVersion: $api_version
@@ -218,6 +237,7 @@ spec:
     limits: {memory: 768Mi}
   api:
     replicas: 2
+    ${api_tls:-}
     # Comparisons must read from the storage nodes.
     cache: {memorySize: 0}
     resources:

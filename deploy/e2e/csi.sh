@@ -140,6 +140,8 @@ a create configmap writer --from-file "$home/deploy/e2e/writer.sh" >/dev/null
 if kubectl get customresourcedefinition volumesnapshots.snapshot.storage.k8s.io >/dev/null 2>&1; then snapshots=true
 elif [ -n "$tools" ]; then snapshots=true; install_snapshot_controller; fi
 install_driver
+require_owner_checks
+use_outside_certificate
 # One storage node and one API server: the other tests cover their failures.
 cluster | sed 's/nodes: 3/nodes: 1/; s/replicas: [23]/replicas: 1/; s/count: 4/count: 1/' | k apply --filename - >/dev/null
 volume photos Delete | sed 's/replicas: 3/replicas: 1\n  mountable: true/' | k apply --filename - >/dev/null

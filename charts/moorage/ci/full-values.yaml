@@ -8,6 +8,7 @@ image:
 imagePullSecrets: [registry]
 clusterImage: registry.example.org:5000/storage/moorage:1.2.3
 operator:
+  env: [{name: HTTPS_PROXY, value: "http://proxy.example.org:3128"}]
   replicas: 3
   logFormat: text
   javaOptions: -XX:+UseSerialGC

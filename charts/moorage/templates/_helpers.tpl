@@ -131,3 +131,36 @@ imagePullSecrets:
 {{- default (list .Release.Namespace) .Values.watchNamespaces | toJson -}}
 {{- end -}}
 {{- end -}}
+
+{{/*
+Labels that keep a pod out of Istio. The pods have their own TLS, and a sidecar would keep a Job running. Takes the user's labels and
+annotations as .labels and .annotations, whose values count.
+*/}}
+{{- define "moorage.podLabels" -}}
+{{- $inject := get (default dict .annotations) "sidecar.istio.io/inject" | default "false" -}}
+{{- merge (dict) (default dict .labels) (dict "sidecar.istio.io/inject" $inject "istio.io/dataplane-mode" "none") | toYaml -}}
+{{- end -}}
+
+{{/* Annotations that keep a pod out of Linkerd, and let the cluster autoscaler evict it despite the emptyDir volumes in .scratch. */}}
+{{- define "moorage.podAnnotations" -}}
+{{- $ours := dict "linkerd.io/inject" "disabled" "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" (default "tmp" .scratch) -}}
+{{- merge (dict) (default dict .annotations) $ours | toYaml -}}
+{{- end -}}
+
+{{/*
+Not empty if Prometheus sends the token of metrics-reader.yaml. If the chart may not give that token its right, Prometheus sends its own,
+except on OpenShift, whose monitoring rejects a ServiceMonitor that names a file.
+*/}}
+{{- define "moorage.hasMetricsReader" -}}
+{{- if or .Values.rbac.create (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}true{{ end -}}
+{{- end -}}
+{{- define "moorage.scrapeToken" -}}
+{{- if include "moorage.hasMetricsReader" . -}}
+authorization:
+  credentials:
+    name: {{ include "moorage.fullname" . }}-metrics-reader
+    key: token
+{{- else -}}
+bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
+{{- end -}}
+{{- end -}}

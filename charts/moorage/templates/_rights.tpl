@@ -21,16 +21,17 @@ In Kubernetes, a subject can grant only the permissions that it holds.
 - apiGroups: [""]
   resources: [namespaces]
   verbs: [get]
-# Objects of a StorageCluster. Kubernetes deletes them with it.
+# Objects of a StorageCluster. Kubernetes deletes them with it. After a restore, the operator adopts them and its Secrets. With the
+# admission plugin OwnerReferencesPermissionEnforcement, as on OpenShift, setting the owner of an object needs the right to delete it.
 - apiGroups: [apps]
   resources: [statefulsets, deployments]
-  verbs: [get, list, watch, create, patch]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [""]
   resources: [services, configmaps, serviceaccounts]
-  verbs: [get, list, watch, create, patch]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
-  verbs: [get, list, watch, create, patch]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
   verbs: [get, list, watch, create, patch, delete]
@@ -39,22 +40,19 @@ In Kubernetes, a subject can grant only the permissions that it holds.
   verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [rbac.authorization.k8s.io]
   resources: [roles, rolebindings]
-  verbs: [get, list, watch, create, patch]
+  verbs: [get, list, watch, create, patch, delete]
 - apiGroups: [monitoring.coreos.com]
   resources: [servicemonitors]
-  verbs: [get, create, patch]
+  verbs: [get, create, patch, delete]
 # To enlarge disks, the operator changes their claims, and creates the StatefulSet anew around its pods. It deletes the claims of
 # disks that were lost with their machine, if spec.selfHealing.replaceDiskAfter says so.
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get, list, watch, patch, delete]
-- apiGroups: [apps]
-  resources: [statefulsets]
-  verbs: [delete]
 # Certificates, access keys of StorageUsers, and Secrets that StorageClusters, Volumes, Backups and Restores name.
 - apiGroups: [""]
   resources: [secrets]
-  verbs: [get, list, watch, create, patch]
+  verbs: [get, list, watch, create, patch, delete]
 # The StatefulSet creates the pods of storage nodes. The operator deletes a pod to update it.
 - apiGroups: [""]
   resources: [pods]

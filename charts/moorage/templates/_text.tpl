@@ -10,7 +10,7 @@ Every template calls it first, because Helm promises no order among them.
   "serviceAccount[.]name"
   "ingress[.](cluster|className|host|tlsSecret)"
   "workloadIdentity[.]grants[.][0-9]+[.]namespace"
-  "operator[.]javaOptions"
+  "operator[.](javaOptions|env[.][0-9]+[.]value)"
   "operator[.](affinity|topologySpreadConstraints)[.].*[.](key|topologyKey|matchLabels[.].+|(values|namespaces)[.][0-9]+)"
   "(operator|csi)[.](priorityClassName|tolerations[.][0-9]+[.](key|value))"
   "[a-zA-Z]+[.](nodeSelector|labels|annotations|podLabels|podAnnotations)[.].+"

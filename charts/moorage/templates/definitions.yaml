@@ -80,6 +80,9 @@ spec:
 metadata:
   labels:
     {{- .labels | nindent 4 }}
+    {{- include "moorage.podLabels" dict | nindent 4 }}
+  annotations:
+    {{- include "moorage.podAnnotations" dict | nindent 4 }}
 spec:
   restartPolicy: Never
   serviceAccountName: {{ .account | quote }}

@@ -1,4 +1,5 @@
 {{- include "moorage.restoreText" . -}}
+{{- $given := dict "labels" .Values.operator.podLabels "annotations" .Values.operator.podAnnotations -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -19,15 +20,11 @@ spec:
   template:
     metadata:
       labels:
-        {{- with .Values.operator.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "moorage.podLabels" $given | nindent 8 }}
         {{- include "moorage.labels" . | nindent 8 }}
       annotations:
         kubectl.kubernetes.io/default-container: operator
-        {{- with .Values.operator.podAnnotations }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+        {{- include "moorage.podAnnotations" $given | nindent 8 }}
     spec:
       serviceAccountName: {{ include "moorage.serviceAccount" . | quote }}
       automountServiceAccountToken: true
@@ -72,6 +69,9 @@ spec:
               value: {{ .Values.operator.logFormat }}
             - name: JAVA_TOOL_OPTIONS
               value: {{ printf "-XX:MaxRAMPercentage=50 -XX:+ExitOnOutOfMemoryError -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5 %s" .Values.operator.javaOptions | trim | quote }}
+            {{- with .Values.operator.env }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           ports:
             - name: health
               containerPort: 8081

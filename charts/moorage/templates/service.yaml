@@ -13,6 +13,7 @@ spec:
     - name: metrics
       port: 9091
       targetPort: metrics
+      appProtocol: https
     - name: health
       port: 8081
       targetPort: health

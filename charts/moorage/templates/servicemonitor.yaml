@@ -21,8 +21,7 @@ spec:
       scheme: https
       tlsConfig:
         insecureSkipVerify: true # the operator signs its certificate itself
-      # Prometheus' own ServiceAccount, which must be allowed to get the nonResourceURL /metrics.
-      bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
+      {{- include "moorage.scrapeToken" . | nindent 6 }}
       # Metrics about a cluster have the cluster's namespace.
       honorLabels: true
       interval: {{ .Values.serviceMonitor.interval }}

@@ -74,16 +74,17 @@ rules:
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]
-  # Objects of a StorageCluster. Kubernetes deletes them with it.
+  # Objects of a StorageCluster. Kubernetes deletes them with it. After a restore, the operator adopts them and its Secrets. With the
+  # admission plugin OwnerReferencesPermissionEnforcement, as on OpenShift, setting the owner of an object needs the right to delete it.
   - apiGroups: [apps]
     resources: [statefulsets, deployments]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [""]
     resources: [services, configmaps, serviceaccounts]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [get, list, watch, create, patch, delete]
@@ -92,22 +93,19 @@ rules:
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles, rolebindings]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [monitoring.coreos.com]
     resources: [servicemonitors]
-    verbs: [get, create, patch]
+    verbs: [get, create, patch, delete]
   # To enlarge disks, the operator changes their claims, and creates the StatefulSet anew around its pods. It deletes the claims of
   # disks that were lost with their machine, if spec.selfHealing.replaceDiskAfter says so.
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get, list, watch, patch, delete]
-  - apiGroups: [apps]
-    resources: [statefulsets]
-    verbs: [delete]
   # Certificates, access keys of StorageUsers, and Secrets that StorageClusters, Volumes, Backups and Restores name.
   - apiGroups: [""]
     resources: [secrets]
-    verbs: [get, list, watch, create, patch]
+    verbs: [get, list, watch, create, patch, delete]
   # The StatefulSet creates the pods of storage nodes. The operator deletes a pod to update it.
   - apiGroups: [""]
     resources: [pods]
@@ -206,6 +204,7 @@ spec:
     - name: metrics
       port: 9091
       targetPort: metrics
+      appProtocol: https
     - name: health
       port: 8081
       targetPort: health
@@ -238,6 +237,8 @@ spec:
   template:
     metadata:
       labels:
+        istio.io/dataplane-mode: none
+        sidecar.istio.io/inject: "false"
         app.kubernetes.io/name: "moorage"
         app.kubernetes.io/instance: "moorage"
         app.kubernetes.io/component: operator
@@ -246,6 +247,8 @@ spec:
         helm.sh/chart: moorage-0.1.0-SNAPSHOT
       annotations:
         kubectl.kubernetes.io/default-container: operator
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+        linkerd.io/inject: disabled
     spec:
       serviceAccountName: "moorage"
       automountServiceAccountToken: true

@@ -23,7 +23,9 @@ spec:
     metadata:
       labels:
         {{- include "moorage.hookLabels" $context | nindent 8 }}
+        {{- include "moorage.podLabels" dict | nindent 8 }}
       annotations:
+        {{- include "moorage.podAnnotations" (dict "scratch" "socket,tmp") | nindent 8 }}
         kubectl.kubernetes.io/default-container: controller
     spec:
       serviceAccountName: {{ include "moorage.fullname" . }}-csi-controller

@@ -31,6 +31,9 @@ spec:
     metadata:
       labels:
         {{- include "moorage.hookLabels" $context | nindent 8 }}
+        {{- include "moorage.podLabels" dict | nindent 8 }}
+      annotations:
+        {{- include "moorage.podAnnotations" dict | nindent 8 }}
     spec:
       serviceAccountName: {{ $account | quote }}
       automountServiceAccountToken: false

@@ -14,7 +14,7 @@ spec:
   selector:
     {{- include "moorage.csi.selector" $context | nindent 4 }}
   ports:
-    - {name: metrics, port: 9091, targetPort: metrics}
+    - {name: metrics, port: 9091, targetPort: metrics, appProtocol: https}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -34,7 +34,7 @@ spec:
       scheme: https
       tlsConfig:
         insecureSkipVerify: true # the daemon signs its certificate itself
-      bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
+      {{- include "moorage.scrapeToken" . | nindent 6 }}
       interval: {{ .Values.serviceMonitor.interval }}
       relabelings:
         - {sourceLabels: [__meta_kubernetes_pod_node_name], targetLabel: node}

@@ -8,7 +8,9 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels:
     {{- $labels | nindent 4 }}
+    {{- include "moorage.podLabels" dict | nindent 4 }}
   annotations:
+    {{- include "moorage.podAnnotations" dict | nindent 4 }}
     helm.sh/hook: test
     # Keeps a failed pod for helm test --logs.
     helm.sh/hook-delete-policy: before-hook-creation

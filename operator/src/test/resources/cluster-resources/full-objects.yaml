@@ -217,11 +217,13 @@ metadata:
 spec:
   clusterIP: None
   ports:
-  - name: grpc
+  - appProtocol: tls
+    name: grpc
     port: 9200
     protocol: TCP
     targetPort: grpc
-  - name: raft
+  - appProtocol: tls
+    name: raft
     port: 9300
     protocol: TCP
     targetPort: raft
@@ -252,11 +254,13 @@ metadata:
     uid: 6b8c1e1a-0000-4000-8000-000000000002
 spec:
   ports:
-  - name: http
+  - appProtocol: tls
+    name: http
     port: 80
     protocol: TCP
     targetPort: http
-  - name: s3
+  - appProtocol: tls
+    name: s3
     port: 9000
     protocol: TCP
     targetPort: s3
@@ -285,7 +289,8 @@ metadata:
     uid: 6b8c1e1a-0000-4000-8000-000000000002
 spec:
   ports:
-  - name: admin
+  - appProtocol: https
+    name: admin
     port: 8001
     protocol: TCP
     targetPort: admin
@@ -315,7 +320,8 @@ metadata:
 spec:
   clusterIP: None
   ports:
-  - name: metrics
+  - appProtocol: https
+    name: metrics
     port: 9091
     protocol: TCP
     targetPort: metrics
@@ -392,7 +398,8 @@ metadata:
     uid: 6b8c1e1a-0000-4000-8000-000000000002
 spec:
   ports:
-  - name: grpc
+  - appProtocol: tls
+    name: grpc
     port: 9400
     protocol: TCP
     targetPort: grpc
@@ -560,7 +567,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    moorage.io/template-hash: cb5040b469490329a6b7
+    moorage.io/template-hash: 3c37f356d6adcfd063fb
   labels:
     app.kubernetes.io/component: storage-node
     app.kubernetes.io/instance: main
@@ -591,6 +598,8 @@ spec:
     metadata:
       annotations:
         cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+        linkerd.io/inject: disabled
         moorage.io/config-hash: 7d95ca7a6125f5f4c217
       labels:
         app.kubernetes.io/component: storage-node
@@ -598,7 +607,9 @@ spec:
         app.kubernetes.io/managed-by: moorage-operator
         app.kubernetes.io/name: moorage
         cost-center: 4711
+        istio.io/dataplane-mode: none
         moorage.io/cluster: main
+        sidecar.istio.io/inject: "false"
     spec:
       affinity:
         nodeAffinity:
@@ -786,7 +797,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   annotations:
-    moorage.io/template-hash: 2905114439420b3025cb
+    moorage.io/template-hash: f44d66564e5f5aa4c49f
   labels:
     app.kubernetes.io/component: api-server
     app.kubernetes.io/instance: main
@@ -815,6 +826,8 @@ spec:
   template:
     metadata:
       annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+        linkerd.io/inject: disabled
         moorage.io/config-hash: 317c1b4b0727acb72d85
       labels:
         app.kubernetes.io/component: api-server
@@ -822,7 +835,9 @@ spec:
         app.kubernetes.io/managed-by: moorage-operator
         app.kubernetes.io/name: moorage
         cost-center: 4712
+        istio.io/dataplane-mode: none
         moorage.io/cluster: main
+        sidecar.istio.io/inject: "false"
     spec:
       affinity:
         podAntiAffinity:
@@ -978,7 +993,9 @@ spec:
   template:
     metadata:
       annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
         example.org/team: storage
+        linkerd.io/inject: disabled
         moorage.io/config-hash: 35c7f521ecb15f797d26
       labels:
         app.kubernetes.io/component: mover
@@ -986,7 +1003,9 @@ spec:
         app.kubernetes.io/managed-by: moorage-operator
         app.kubernetes.io/name: moorage
         azure.workload.identity/use: "true"
+        istio.io/dataplane-mode: none
         moorage.io/cluster: main
+        sidecar.istio.io/inject: "false"
     spec:
       affinity:
         nodeAffinity:

@@ -191,11 +191,13 @@ metadata:
 spec:
   clusterIP: None
   ports:
-  - name: grpc
+  - appProtocol: tls
+    name: grpc
     port: 9200
     protocol: TCP
     targetPort: grpc
-  - name: raft
+  - appProtocol: tls
+    name: raft
     port: 9300
     protocol: TCP
     targetPort: raft
@@ -224,11 +226,13 @@ metadata:
     uid: 6b8c1e1a-0000-4000-8000-000000000001
 spec:
   ports:
-  - name: http
+  - appProtocol: https
+    name: http
     port: 8000
     protocol: TCP
     targetPort: http
-  - name: s3
+  - appProtocol: https
+    name: s3
     port: 9000
     protocol: TCP
     targetPort: s3
@@ -257,7 +261,8 @@ metadata:
     uid: 6b8c1e1a-0000-4000-8000-000000000001
 spec:
   ports:
-  - name: admin
+  - appProtocol: https
+    name: admin
     port: 8001
     protocol: TCP
     targetPort: admin
@@ -287,7 +292,8 @@ metadata:
 spec:
   clusterIP: None
   ports:
-  - name: metrics
+  - appProtocol: https
+    name: metrics
     port: 9091
     protocol: TCP
     targetPort: metrics
@@ -362,7 +368,8 @@ metadata:
     uid: 6b8c1e1a-0000-4000-8000-000000000001
 spec:
   ports:
-  - name: grpc
+  - appProtocol: tls
+    name: grpc
     port: 9400
     protocol: TCP
     targetPort: grpc
@@ -426,7 +433,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    moorage.io/template-hash: 2bdcaca73126d71d5933
+    moorage.io/template-hash: 07241e9ca8afbefb19e2
   labels:
     app.kubernetes.io/component: storage-node
     app.kubernetes.io/instance: main
@@ -456,13 +463,17 @@ spec:
   template:
     metadata:
       annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+        linkerd.io/inject: disabled
         moorage.io/config-hash: d5847c93dbad36cc3350
       labels:
         app.kubernetes.io/component: storage-node
         app.kubernetes.io/instance: main
         app.kubernetes.io/managed-by: moorage-operator
         app.kubernetes.io/name: moorage
+        istio.io/dataplane-mode: none
         moorage.io/cluster: main
+        sidecar.istio.io/inject: "false"
     spec:
       affinity:
         podAntiAffinity:
@@ -607,7 +618,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   annotations:
-    moorage.io/template-hash: 0b0eb040283b3249c0e4
+    moorage.io/template-hash: 1024306ee7ba92a9daa7
   labels:
     app.kubernetes.io/component: api-server
     app.kubernetes.io/instance: main
@@ -637,13 +648,17 @@ spec:
   template:
     metadata:
       annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+        linkerd.io/inject: disabled
         moorage.io/config-hash: 09f4123788373a84df3e
       labels:
         app.kubernetes.io/component: api-server
         app.kubernetes.io/instance: main
         app.kubernetes.io/managed-by: moorage-operator
         app.kubernetes.io/name: moorage
+        istio.io/dataplane-mode: none
         moorage.io/cluster: main
+        sidecar.istio.io/inject: "false"
     spec:
       affinity:
         podAntiAffinity:
@@ -797,13 +812,17 @@ spec:
   template:
     metadata:
       annotations:
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
+        linkerd.io/inject: disabled
         moorage.io/config-hash: fdb59b5e99dc437c941e
       labels:
         app.kubernetes.io/component: mover
         app.kubernetes.io/instance: main
         app.kubernetes.io/managed-by: moorage-operator
         app.kubernetes.io/name: moorage
+        istio.io/dataplane-mode: none
         moorage.io/cluster: main
+        sidecar.istio.io/inject: "false"
     spec:
       automountServiceAccountToken: false
       containers:

@@ -211,8 +211,11 @@ public final class ApiServer implements AutoCloseable {
     private SSLContext tlsForClients(ApiConfig config) throws ConfigException {
         TlsIdentity served = identity(config.server().tlsDirectory());
         String own = config.tls().directory();
-        // Only `moorage serve` has no port for metrics. It has no Services either, whose names would need the cluster's certificate.
-        return own == null || own.equals(config.server().tlsDirectory()) || config.metrics().port() < 0
+        // Only `moorage serve` has no port for metrics. It has no Services either, whose names would need the cluster's
+        // certificate.
+        return own == null
+                        || own.equals(config.server().tlsDirectory())
+                        || config.metrics().port() < 0
                 ? served.serverContext()
                 : served.serverContextWithFallback(identity(own));
     }

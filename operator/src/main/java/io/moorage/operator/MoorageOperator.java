@@ -17,7 +17,6 @@ import io.moorage.operator.backup.VolumeRestores;
 import io.moorage.operator.cluster.StorageClusterReconciler;
 import io.moorage.operator.cluster.certificates.ClusterCertificates;
 import io.moorage.operator.cluster.groups.GroupTasks;
-import io.moorage.operator.cluster.resources.ClusterResources;
 import io.moorage.operator.cluster.resources.ClusterResources.Platform;
 import io.moorage.operator.common.ClusterClients;
 import io.moorage.operator.common.EventRecorder;
@@ -114,10 +113,7 @@ public final class MoorageOperator implements AutoCloseable {
                 ? new Platform(Optional.empty(), Optional.empty(), false)
                 : new Platform(
                         config.namespace(),
-                        kubernetes.hasApiGroup(
-                                        ClusterResources.SERVICE_MONITOR_API.split("/")[0], true)
-                                ? Optional.of(config.serviceMonitorLabels())
-                                : Optional.empty(),
+                        Optional.of(config.serviceMonitorLabels()),
                         kubernetes.hasApiGroup(OPENSHIFT_SECURITY, true),
                         config.ownImage());
         register(

@@ -1,5 +1,6 @@
 package io.moorage.operator.cluster;
 
+import io.fabric8.kubernetes.api.model.Container;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
@@ -11,6 +12,7 @@ import io.moorage.client.cluster.NodeReport;
 import io.moorage.crds.GroupMemberBuilder;
 import io.moorage.crds.GroupStatusBuilder;
 import io.moorage.crds.NodeStatusBuilder;
+import io.moorage.crds.PodTemplate;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.ApiStatus;
@@ -97,7 +99,9 @@ final class ClusterStatusAssembler {
                 .readyNodes(ready)
                 .selector(selector(cluster))
                 .image(common(round.nodePods.stream()
-                        .map(pod -> pod.getSpec().getContainers().get(0).getImage())))
+                        .flatMap(pod -> pod.getSpec().getContainers().stream())
+                        .filter(container -> PodTemplate.STORAGE_NODE.equals(container.getName()))
+                        .map(Container::getImage)))
                 .version(common(nodes.stream().map(NodeStatus::version).filter(Objects::nonNull)))
                 .volumes(volumes.size())
                 .logicalBytes(logicalBytes(volumes))

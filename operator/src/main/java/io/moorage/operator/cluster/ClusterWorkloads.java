@@ -20,6 +20,7 @@ import io.moorage.operator.cluster.resources.ClusterResources.HashedResources;
 import io.moorage.operator.cluster.resources.ClusterResources.ResourceCache;
 import io.moorage.operator.cluster.resources.ClusterResources.ResourceInputs;
 import io.moorage.operator.cluster.resources.HeldPods;
+import io.moorage.operator.cluster.resources.MonitoringDiscovery;
 import io.moorage.operator.cluster.resources.StorageClassChange;
 import io.moorage.operator.cluster.resources.UnappliableException;
 import io.moorage.operator.common.EventRecorder;
@@ -42,6 +43,7 @@ final class ClusterWorkloads {
     private final EventRecorder events;
     private final Applier applier = new Applier(Set.copyOf(ClusterInformers.LABELLED_TYPES));
     private final ResourceCache resources = new ResourceCache();
+    private final MonitoringDiscovery monitoring = new MonitoringDiscovery();
 
     ClusterWorkloads(OperatorEnvironment environment, ClusterInformers informers, EventRecorder events) {
         this.environment = environment;
@@ -60,7 +62,7 @@ final class ClusterWorkloads {
                 environment.image(),
                 round.nodeCount.replicas(),
                 MachineDrains.evictions(round.cluster, round.snapshot, round.draining, round.canLoseNode()),
-                environment.platform(),
+                monitoring.adjust(environment.platform(), context.getClient(), round.now),
                 // Only Secrets that the operator wrote: a spec could name any Secret of the namespace.
                 Stream.concat(
                                 informers.get(round.cluster, StorageUser.class).stream()

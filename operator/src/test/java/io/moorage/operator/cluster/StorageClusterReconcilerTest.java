@@ -810,7 +810,7 @@ class StorageClusterReconcilerTest {
                 .endMetadata()
                 .withNewSpec()
                 .addNewContainer()
-                .withName("node")
+                .withName("storage-node")
                 .withImage(IMAGE)
                 .endContainer()
                 .addNewVolume()

@@ -262,6 +262,36 @@ class HelmTest {
         assertThat(Platforms.stoppedBySeLinux(without)).containsExactly("moorage-csi-daemon");
     }
 
+    @Test
+    void podsStayOutOfMeshesUnlessTheUserSaysOtherwise() throws Exception {
+        Release release = render("--set=csi.enabled=true,operator.podLabels.sidecar\\.istio\\.io/inject=true");
+        assertThat(release.workloads()).hasSize(6).allSatisfy(workload -> {
+            JsonNode metadata = Release.pod(workload).path("metadata");
+            assertThat(metadata.at("/labels/sidecar.istio.io~1inject").textValue())
+                    .isEqualTo(String.valueOf(Release.name(workload).equals("moorage")));
+            assertThat(metadata.at("/labels/istio.io~1dataplane-mode").asText()).isEqualTo("none");
+            assertThat(metadata.at("/annotations/linkerd.io~1inject").asText()).isEqualTo("disabled");
+        });
+    }
+
+    @Test
+    void prometheusTakesItsTokenFromASecretThatMayReadMetrics() throws Exception {
+        String monitored = "--set=csi.enabled=true,serviceMonitor.enabled=true";
+        Release release = render(monitored);
+        assertThat(release.all("ServiceMonitor")).hasSize(2).allSatisfy(monitor -> {
+            assertThat(monitor.findValue("bearerTokenFile")).isNull();
+            assertThat(release.all("Secret").map(Release::name))
+                    .containsExactly(monitor.at("/spec/endpoints/0/authorization/credentials/name")
+                            .asText());
+        });
+        assertThat(release.all("ClusterRole")
+                        .map(role -> role.at("/rules/0/nonResourceURLs/0").asText()))
+                .contains("/metrics");
+        // The new token would have no rights, so an upgrade would end the scraping.
+        assertThat(render(monitored, "--set=rbac.create=false").all("ServiceMonitor"))
+                .allMatch(monitor -> monitor.findValue("bearerTokenFile") != null);
+    }
+
     /** With {@code --reuse-values}, an upgrade lacks the values that the former chart did not have. */
     @Test
     void gkeAdmitsCriticalPodsAlsoAfterAnUpgrade() throws Exception {

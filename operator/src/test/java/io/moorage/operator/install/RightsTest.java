@@ -54,6 +54,15 @@ class RightsTest {
         }
     }
 
+    /** OwnerReferencesPermissionEnforcement lets only those set the owner of an object who may delete it. */
+    @Test
+    void operatorMayAdoptWhatItCreates() throws IOException {
+        assertThat(rules("moorage.rights"))
+                .filteredOn(rule -> rule.getVerbs().contains("create")
+                        && !rule.getResources().contains("events"))
+                .allSatisfy(rule -> assertThat(rule.getVerbs()).contains("delete"));
+    }
+
     @Test
     void noRuleUsesWildcards() throws IOException {
         for (String name : List.of("moorage.rights", "moorage.clusterRights", "moorage.claimRights")) {

@@ -156,7 +156,7 @@ public final class SimulatedOperator implements AutoCloseable {
                 .endMetadata()
                 .withNewSpec()
                 .addNewContainer()
-                .withName("node")
+                .withName("storage-node")
                 .withImage(IMAGE)
                 .endContainer()
                 .addNewVolume()

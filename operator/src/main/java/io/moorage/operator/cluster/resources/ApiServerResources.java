@@ -137,13 +137,17 @@ public final class ApiServerResources {
         var service = cluster.getSpec().api().service();
         ObjectMeta metadata = ClusterResources.metadata(cluster, Names.API_SERVER, Names.apiService(cluster));
         metadata.setAnnotations(service.annotations());
+        // For https, Azure's load balancer would probe the path /, which needs credentials, and take all servers for
+        // dead.
+        String protocol = service.type() == ServiceType.LOAD_BALANCER ? "tls" : "https";
         return new ServiceBuilder()
                 .withMetadata(metadata)
                 .withNewSpec()
                 .withType(serviceType(service.type()))
                 .withSelector(Names.selector(cluster, Names.API_SERVER))
                 .withPorts(
-                        StorageNodeResources.port(HTTP, service.port()), StorageNodeResources.port(S3, Names.S3_PORT))
+                        StorageNodeResources.port(HTTP, service.port(), protocol),
+                        StorageNodeResources.port(S3, Names.S3_PORT, protocol))
                 .endSpec()
                 .build();
     }

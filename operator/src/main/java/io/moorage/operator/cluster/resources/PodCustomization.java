@@ -13,6 +13,7 @@ import io.fabric8.kubernetes.api.model.PodTemplateSpec;
 import io.fabric8.kubernetes.api.model.PodTemplateSpecBuilder;
 import io.fabric8.kubernetes.api.model.TopologySpreadConstraint;
 import io.fabric8.kubernetes.api.model.TopologySpreadConstraintBuilder;
+import io.fabric8.kubernetes.api.model.Volume;
 import io.moorage.crds.PodTemplate;
 import io.moorage.crds.PodTemplate.TemplateSpec;
 import io.moorage.crds.StorageClusterSpec.AntiAffinity;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /**
  * Applies what a StorageCluster says about the pods of a component: {@code placement} and {@code podTemplate}.
@@ -31,6 +33,7 @@ import java.util.TreeMap;
  */
 final class PodCustomization {
     private static final int MAX_WEIGHT = 100;
+    private static final String ISTIO_SIDECAR = "sidecar.istio.io/inject";
 
     private PodCustomization() {}
 
@@ -44,18 +47,47 @@ final class PodCustomization {
         PodTemplateSpec placed = new PodTemplateSpecBuilder(pods)
                 .withSpec(place(pods.getSpec(), placement, new LabelSelector(null, selector)))
                 .build();
-        return given == null ? placed : add(placed, given);
+        return given == null ? withPlatformDefaults(placed, pods.getSpec()) : add(placed, given);
     }
 
     /** Adds a pod template of the spec to the pods of the operator. */
     static PodTemplateSpec add(PodTemplateSpec pods, PodTemplate given) {
-        return new PodTemplateSpecBuilder(pods)
+        PodTemplateSpec added = new PodTemplateSpecBuilder(pods)
                 .editMetadata()
                 .withLabels(union(given.metadata().labels(), pods.getMetadata().getLabels()))
                 .withAnnotations(
                         union(given.metadata().annotations(), pods.getMetadata().getAnnotations()))
                 .endMetadata()
                 .withSpec(add(pods.getSpec(), given.spec()))
+                .build();
+        return withPlatformDefaults(added, pods.getSpec());
+    }
+
+    /**
+     * Keeps pods out of service meshes, whose ports our NetworkPolicies block, and tells the cluster autoscaler that the operator's emptyDir
+     * volumes need not keep a machine. The user's own values count.
+     *
+     * @param own the pod without the user's volumes
+     */
+    private static PodTemplateSpec withPlatformDefaults(PodTemplateSpec pods, PodSpec own) {
+        Map<String, String> annotations = pods.getMetadata().getAnnotations();
+        String scratch = own.getVolumes().stream()
+                .filter(volume -> volume.getEmptyDir() != null)
+                .map(Volume::getName)
+                .collect(Collectors.joining(","));
+        // Istio also reads an annotation of this name, which the label would override.
+        Map<String, String> defaultLabels = Map.of(
+                ISTIO_SIDECAR, annotations.getOrDefault(ISTIO_SIDECAR, "false"), "istio.io/dataplane-mode", "none");
+        Map<String, String> defaultAnnotations = Map.of(
+                "linkerd.io/inject",
+                "disabled",
+                "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes",
+                scratch);
+        return new PodTemplateSpecBuilder(pods)
+                .editMetadata()
+                .withLabels(union(defaultLabels, pods.getMetadata().getLabels()))
+                .withAnnotations(union(defaultAnnotations, annotations))
+                .endMetadata()
                 .build();
     }
 

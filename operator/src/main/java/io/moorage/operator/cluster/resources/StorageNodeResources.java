@@ -75,7 +75,13 @@ final class StorageNodeResources {
     }
 
     static ServicePort port(String name, int port) {
+        return port(name, port, name.equals(GRPC) || name.equals(RAFT) ? "tls" : "https");
+    }
+
+    /** @param appProtocol without it, the Istio sidecar of a client takes a port with the name http or grpc for plain text */
+    static ServicePort port(String name, int port, String appProtocol) {
         return new ServicePortBuilder()
+                .withAppProtocol(appProtocol)
                 .withName(name)
                 .withPort(port)
                 .withTargetPort(new IntOrString(name))

@@ -139,7 +139,9 @@ class ClusterCertificatesTest {
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
     void clientsInsideAndOutsideVerifyTheServer(boolean hasInsideName, boolean namesAuthority) throws Exception {
-        cluster.setSpec(StorageClusterSpecBuilder.builder(cluster.getSpec()).tls(TlsSpecBuilder.builder().build()).build());
+        cluster.setSpec(StorageClusterSpecBuilder.builder(cluster.getSpec())
+                .tls(TlsSpecBuilder.builder().build())
+                .build());
         String inside = URI.create(ApiEndpoints.rest(cluster)).getHost();
         String companyCa = PemText.of(List.of(company.certificate()));
         List<GeneralName> names = Stream.of("*.example.org", hasInsideName ? inside : "example.org")
