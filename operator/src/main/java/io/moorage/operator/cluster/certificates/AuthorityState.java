@@ -1,7 +1,9 @@
 package io.moorage.operator.cluster.certificates;
 
+import io.moorage.crds.Moorage;
 import io.moorage.operator.cluster.certificates.CertificatePlan.Content;
 import io.moorage.operator.cluster.certificates.CertificatePlan.Request;
+import io.moorage.operator.common.Explanation;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
@@ -95,18 +97,18 @@ record AuthorityState(
     static Optional<AuthorityState> read(Request request, Map<TlsObject, Content> present, Instant now) {
         Optional<AuthorityState> stored =
                 Optional.ofNullable(present.get(TlsObject.AUTHORITY)).flatMap(content -> parse(content.entries()));
-        Set<X509Certificate> trustedByPods = trustedByPods(present, now);
+        Set<X509Certificate> listedForPods = listedForPods(present);
+        List<X509Certificate> trustedByPods = listedForPods.stream()
+                .filter(certificate -> certificate.getNotAfter().toInstant().isAfter(now))
+                .toList();
         if (stored.isPresent()
                 && (trustedByPods.isEmpty()
-                        || trustedByPods.contains(stored.get().issuer.certificate()))) {
+                        || listedForPods.contains(stored.get().issuer.certificate()))) {
             return stored;
         }
         // The Secret is missing, damaged, or from elsewhere.
-        Optional<CertificateAuthority> usable = stored.map(AuthorityState::issuing)
-                .or(request::own)
-                .or(() -> request.ownAuthority().isPresent()
-                        ? Optional.empty()
-                        : Optional.of(CertificateAuthority.create(request.authorityName(), now)));
+        Optional<CertificateAuthority> usable =
+                stored.map(AuthorityState::issuing).or(() -> wanted(request, now));
         return usable.map(authority -> {
             List<X509Certificate> others = trustedByPods.stream()
                     .filter(certificate -> !certificate.equals(authority.certificate()))
@@ -153,11 +155,10 @@ record AuthorityState(
                 .map(Map.Entry::getValue);
     }
 
-    private static Set<X509Certificate> trustedByPods(Map<TlsObject, Content> present, Instant now) {
+    private static Set<X509Certificate> listedForPods(Map<TlsObject, Content> present) {
         return ofPods(present)
                 .map(content -> PemText.certificates(content.entries().get(CertificatePlan.TRUSTED)))
                 .flatMap(Collection::stream)
-                .filter(certificate -> certificate.getNotAfter().toInstant().isAfter(now))
                 .collect(LinkedHashSet::new, Set::add, Set::addAll);
     }
 
@@ -178,19 +179,37 @@ record AuthorityState(
                 .orElse(candidates.get(0));
     }
 
-    /** Returns the next state. Call it only when all pods have loaded the present one. */
-    AuthorityState advance(Request request, Instant now) {
-        if (next.isPresent()) {
+    /**
+     * Returns the next state.
+     *
+     * @param isInForce whether all pods have loaded the present state
+     */
+    AuthorityState advance(Request request, boolean isInForce, Instant now) {
+        Optional<CertificateAuthority> validNext = next.filter(authority -> authority.isValid(now));
+        if (issuer.isExpired(now)) {
+            // No pod accepts another any more, so waiting would protect nothing.
+            return validNext
+                    .map(authority -> issuedBy(authority, rotation))
+                    .or(() -> wanted(request, now).map(authority -> issuedBy(authority, request.rotation())))
+                    .orElse(this);
+        }
+        if (!isInForce) {
+            return this;
+        }
+        if (validNext.isPresent()) {
             Optional<CertificateAuthority> newer =
-                    request.own().filter(own -> !isSame(own, next.get()) && !isSame(own, issuer));
+                    validOwn(request, now).filter(own -> !isSame(own, validNext.get()) && !isSame(own, issuer));
             return newer.isPresent()
                     ? new AuthorityState(issuer, newer, retired, request.rotation())
-                    : new AuthorityState(
-                            next.get(),
-                            Optional.empty(),
-                            Stream.concat(Stream.of(issuer.certificate()), retired.stream())
-                                    .toList(),
-                            rotation);
+                    : issuedBy(validNext.get(), rotation);
+        }
+        if (next.isPresent()) {
+            // The next CA has expired while it waited, or was made while the clock was ahead.
+            Optional<CertificateAuthority> other = wanted(request, now);
+            if (other.isPresent() && isSame(other.get(), issuer)) {
+                return new AuthorityState(other.get(), Optional.empty(), retired, rotation);
+            }
+            return other.isEmpty() ? this : new AuthorityState(issuer, other, retired, request.rotation());
         }
         if (!retired.isEmpty()) {
             return new AuthorityState(issuer, Optional.empty(), List.of(), rotation);
@@ -200,9 +219,61 @@ record AuthorityState(
                 .orElse(this);
     }
 
+    private AuthorityState issuedBy(CertificateAuthority authority, String newRotation) {
+        List<X509Certificate> others = trustedCertificates().stream()
+                .filter(certificate -> !certificate.equals(authority.certificate()))
+                .toList();
+        return new AuthorityState(authority, Optional.empty(), others, newRotation);
+    }
+
+    /** Returns the user's CA if the spec names one, and otherwise a new CA. */
+    private static Optional<CertificateAuthority> wanted(Request request, Instant now) {
+        return request.ownAuthority().isPresent()
+                ? validOwn(request, now)
+                : Optional.of(CertificateAuthority.create(request.authorityName(), now));
+    }
+
+    /** Changing to a CA that has expired, or is not valid yet, would stop the cluster. */
+    private static Optional<CertificateAuthority> validOwn(Request request, Instant now) {
+        return request.own().filter(own -> own.isValid(now));
+    }
+
+    /**
+     * Reports a CA of the user's that the operator does not change to, and an issuer that is not valid yet. The operator does not replace
+     * that issuer by itself, because the clock may be wrong now, and a new CA would lock out all clients.
+     */
+    static Optional<Explanation> findInvalid(Request request, Optional<AuthorityState> state, Instant now) {
+        if (request.ownAuthority().isPresent()) {
+            return request.own()
+                    .filter(own -> !own.isValid(now))
+                    // The end of the CA in use has the reason CertificateExpires.
+                    .filter(own -> !own.isExpired(now)
+                            || state.filter(used -> isSame(own, used.issuer)).isEmpty())
+                    .map(own -> invalid(
+                            "spec.tls.caSecretName: the CA in Secret "
+                                    + request.ownAuthority().get(),
+                            own,
+                            "put a valid CA into the Secret"));
+        }
+        return state.filter(used -> used.next.isEmpty() && !used.issuer.isValid(now))
+                .map(used -> invalid(
+                        "the CA of the cluster",
+                        used.issuer,
+                        "give the StorageCluster's annotation " + Moorage.ROTATE_CA_ANNOTATION + " a new value"));
+    }
+
+    private static Explanation invalid(String subject, CertificateAuthority authority, String remedy) {
+        return new Explanation(
+                "CaNotUsable",
+                subject + " is valid only from "
+                        + authority.certificate().getNotBefore().toInstant() + " to "
+                        + authority.certificate().getNotAfter().toInstant() + "; correct the clock if it is wrong, or "
+                        + remedy);
+    }
+
     private Optional<CertificateAuthority> successor(Request request, Instant now) {
         if (request.ownAuthority().isPresent()) {
-            return request.own().filter(own -> !isSame(own, issuer));
+            return validOwn(request, now).filter(own -> !isSame(own, issuer));
         }
         boolean isOurs = issuer.certificate().getSubjectX500Principal().equals(request.authorityName());
         boolean isOld = !now.isBefore(

@@ -17,6 +17,8 @@ import java.util.Date;
 import java.util.List;
 import java.util.Optional;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.x509.AuthorityKeyIdentifier;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
@@ -148,8 +150,21 @@ record CertificateAuthority(X509Certificate certificate, Optional<PrivateKey> ke
         return !now.isBefore(certificate.getNotAfter().toInstant());
     }
 
+    boolean isValid(Instant now) {
+        return !isExpired(now) && !now.isBefore(certificate.getNotBefore().toInstant());
+    }
+
+    /** A CA that was renewed with the same key has another serial number, and peers reject certificates that name the former number. */
     boolean hasIssued(X509Certificate other) {
-        return SignatureChecks.check(certificate, other, () -> other.verify(certificate.getPublicKey()));
+        boolean namesOtherSerial = Optional.ofNullable(
+                        other.getExtensionValue(Extension.authorityKeyIdentifier.getId()))
+                .map(value -> AuthorityKeyIdentifier.getInstance(
+                        ASN1OctetString.getInstance(value).getOctets()))
+                .map(AuthorityKeyIdentifier::getAuthorityCertSerialNumber)
+                .filter(serial -> !serial.equals(certificate.getSerialNumber()))
+                .isPresent();
+        return !namesOtherSerial
+                && SignatureChecks.check(certificate, other, () -> other.verify(certificate.getPublicKey()));
     }
 
     private static X509Certificate sign(X509v3CertificateBuilder certificate, PrivateKey key) {

@@ -40,7 +40,8 @@ import org.bouncycastle.asn1.x509.GeneralNames;
  * </ol>
  *
  * <p>The step is not stored: it follows from which CAs the Secret of the CA holds. If the key of the CA is lost, a new CA
- * takes its place in the same steps, while the certificates of the lost one stay in use.
+ * takes its place in the same steps, while the certificates of the lost one stay in use. An expired CA is
+ * replaced without the first step, because its certificates have expired with it.
  *
  * @param state empty if the user wants a CA of their own that does not exist yet
  * @param writes new contents, in the order in which to write them
@@ -108,9 +109,9 @@ record CertificatePlan(
         boolean isInForce = plan.writes.isEmpty()
                 && present.values().stream()
                         .map(Content::changed)
-                        // A time in the future was written while the clock was ahead.
+                        // Only an object that the cluster no longer uses keeps a time in the future.
                         .allMatch(changed -> changed.isAfter(now) || !now.isBefore(changed.plus(PROPAGATION)));
-        AuthorityState next = isInForce ? read.get().advance(request, now) : read.get();
+        AuthorityState next = read.get().advance(request, isInForce, now);
         return next.equals(read.get()) ? plan : new Comparison(request, present, now).plan(next);
     }
 
@@ -131,7 +132,7 @@ record CertificatePlan(
 
         CertificatePlan plan(AuthorityState state) {
             write(TlsObject.AUTHORITY, state.entries());
-            if (writes.containsKey(TlsObject.AUTHORITY)) {
+            if (!state.entries().equals(entries(TlsObject.AUTHORITY))) {
                 news.add(describe(state));
             }
             certificates.put(TlsObject.AUTHORITY, state.issuer().certificate());
@@ -220,7 +221,9 @@ record CertificatePlan(
         }
 
         private void write(TlsObject object, Map<String, String> entries) {
-            if (!entries.equals(entries(object))) {
+            // After the clock was set back, the age of an object is unknown. So the wait for the pods begins again.
+            if (!entries.equals(entries(object))
+                    || present.get(object).changed().isAfter(now)) {
                 writes.put(object, new Content(entries, now));
             }
         }

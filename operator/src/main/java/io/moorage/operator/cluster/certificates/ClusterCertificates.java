@@ -154,6 +154,7 @@ public final class ClusterCertificates implements AutoCloseable {
             present = read(cluster, object -> stored(cluster, object, kubernetes));
             plan = CertificatePlan.decide(request, present, seconds);
         }
+        AuthorityState.findInvalid(request, plan.state(), seconds).ifPresent(problems::add);
         Map<String, X509Certificate> certificates = new TreeMap<>();
         plan.certificates().forEach((object, certificate) -> certificates.put(object.objectName(cluster), certificate));
         given.map(entries -> PemText.certificates(entries.get(CertificatePlan.CERTIFICATE)))

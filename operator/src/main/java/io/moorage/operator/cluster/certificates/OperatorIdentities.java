@@ -24,6 +24,7 @@ import org.bouncycastle.asn1.x509.GeneralName;
  */
 final class OperatorIdentities implements AutoCloseable {
     private static final Duration LIFETIME = Duration.ofHours(24);
+    private static final Duration RENEW_AFTER = LIFETIME.multipliedBy(2).dividedBy(3);
 
     private final InstantSource clock;
     private final Map<ResourceID, MemoryIdentity> identities = new ConcurrentHashMap<>();
@@ -52,13 +53,15 @@ final class OperatorIdentities implements AutoCloseable {
                             CertificatePlan.TRUSTED,
                             state.trusted()),
                     state.issuing(),
-                    now.plus(LIFETIME.multipliedBy(2).dividedBy(3)));
+                    now.plus(RENEW_AFTER));
         }
 
         boolean isCurrent(AuthorityState state, Instant now) {
             return issuer.equals(state.issuing())
                     && files.get(CertificatePlan.TRUSTED).equals(state.trusted())
-                    && now.isBefore(renewal);
+                    && now.isBefore(renewal)
+                    // A certificate from while the clock was ahead is not valid yet.
+                    && !now.isBefore(renewal.minus(RENEW_AFTER).minus(CertificateAuthority.CLOCK_SKEW));
         }
 
         /** Does not reveal the key. */

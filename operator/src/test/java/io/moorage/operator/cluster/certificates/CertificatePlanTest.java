@@ -2,6 +2,8 @@ package io.moorage.operator.cluster.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.crds.StorageCluster;
+import io.moorage.operator.cluster.SnapshotBuilder;
 import io.moorage.operator.cluster.certificates.AuthorityState.Step;
 import io.moorage.operator.cluster.certificates.CertificatePlan.Content;
 import io.moorage.operator.cluster.certificates.CertificatePlan.Request;
@@ -120,6 +122,30 @@ class CertificatePlanTest {
                 .isEqualTo(Step.SETTLED);
         assertThat(present.get(TlsObject.NODES).entries().get("ca.crt")).doesNotContain(first);
         assertThat(after(CertificatePlan.PROPAGATION).writes()).isEmpty();
+    }
+
+    @Test
+    void clockThatSlipsBackSkipsNoWait() {
+        round();
+        request = request("now", Optional.empty(), Optional.empty());
+        after(CertificatePlan.PROPAGATION);
+        assertThat(after(Duration.ofSeconds(-1)).news()).isEmpty();
+        assertThat(round().state().orElseThrow().step()).isEqualTo(Step.TRUSTING_NEW);
+        assertThat(after(CertificatePlan.PROPAGATION).state().orElseThrow().step())
+                .isEqualTo(Step.TRUSTING_BOTH);
+    }
+
+    @Test
+    void operatorRenewsItsOwnCertificatesWhenTheClockIsSetBack() throws Exception {
+        now = Instant.now();
+        StorageCluster cluster = SnapshotBuilder.cluster(3);
+        try (OperatorIdentities identities = new OperatorIdentities(() -> now)) {
+            identities.update(cluster, round().state().orElseThrow(), now);
+            identities.apiRoleCertificate(cluster, null);
+            now = now.minus(Duration.ofDays(2));
+            String renewed = identities.apiRoleCertificate(cluster, null).get("tls.crt");
+            assertThat(PemText.certificates(renewed).get(0).getNotBefore()).isBefore(now);
+        }
     }
 
     @Test
