@@ -32,7 +32,8 @@ final class OperatorHttpServer implements AutoCloseable {
     private final ExecutorService healthExecutor = Executors.newSingleThreadExecutor(DaemonThreads.named("health"));
 
     /**
-     * @param healthy called for each request to /healthz and /readyz
+     * @param healthy called for each request to /healthz
+     * @param ready called for each request to /readyz
      * @param kubernetes how to reach the API that knows who may read metrics
      */
     OperatorHttpServer(
@@ -40,11 +41,12 @@ final class OperatorHttpServer implements AutoCloseable {
             int metricsPort,
             PrometheusMeterRegistry registry,
             BooleanSupplier healthy,
+            BooleanSupplier ready,
             Config kubernetes)
             throws IOException {
         health = HttpServer.create(new InetSocketAddress(healthPort), 16);
         health.createContext("/healthz", exchange -> sendHealth(exchange, healthy.getAsBoolean()));
-        health.createContext("/readyz", exchange -> sendHealth(exchange, healthy.getAsBoolean()));
+        health.createContext("/readyz", exchange -> sendHealth(exchange, ready.getAsBoolean()));
         health.setExecutor(healthExecutor);
         metrics = new MetricsServer(
                 new InetSocketAddress(metricsPort),

@@ -1,16 +1,22 @@
 package io.moorage.operator;
 
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.moorage.crds.Moorage;
+import io.moorage.operator.common.KubernetesPatience;
 import io.moorage.protocol.ServerRuntime;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
@@ -24,7 +30,7 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 public final class OperatorMain {
     private static final int EXIT_USAGE = 64;
     private static final int EXIT_SOFTWARE = 70;
-    private static final long NAMESPACES_INTERVAL_MS = 10_000;
+    private static final Duration RETRY_INTERVAL = Duration.ofSeconds(10);
 
     private OperatorMain() {}
 
@@ -55,30 +61,33 @@ public final class OperatorMain {
         CountDownLatch stopped = new CountDownLatch(1);
         try (JvmGcMetrics gc = new JvmGcMetrics()) {
             gc.bindTo(registry);
-            KubernetesClient kubernetes = Moorage.clientBuilder().build();
+            KubernetesClient kubernetes = KubernetesPatience.clientWithoutRetries();
             log.info("Starting the Moorage operator on Java {} with {}", Runtime.version(), config);
-            WatchedNamespaces namespaces =
-                    new WatchedNamespaces(kubernetes, config.watchNamespaces(), NAMESPACES_INTERVAL_MS);
-            Set<String> watched = namespaces.awaitReadable();
-            MoorageOperator operator = new MoorageOperator(kubernetes, config.watching(watched), registry, true);
+            AtomicReference<MoorageOperator> running = new AtomicReference<>();
+            // A restart would not end a wait for Kubernetes, so a waiting operator is alive, but not ready.
             OperatorHttpServer http = new OperatorHttpServer(
                     config.healthPort(),
                     config.metricsPort(),
                     registry,
-                    operator::isHealthy,
+                    () -> running.get() == null || running.get().isHealthy(),
+                    () -> running.get() != null && running.get().isHealthy(),
                     kubernetes.getConfiguration());
             Runtime.getRuntime()
                     .addShutdownHook(new Thread(
                             () -> {
                                 log.info("Stopping");
                                 http.close();
-                                operator.close();
+                                Optional.ofNullable(running.get()).ifPresent(MoorageOperator::close);
                                 kubernetes.close();
                                 stopped.countDown();
                             },
                             "stop"));
             http.start();
-            operator.start();
+            WatchedNamespaces namespaces =
+                    new WatchedNamespaces(kubernetes, config.watchNamespaces(), RETRY_INTERVAL.toMillis());
+            Set<String> watched = namespaces.awaitReadable();
+            running.set(new KubernetesPatience(RETRY_INTERVAL, Instant.MAX)
+                    .retry("start the operator", () -> start(config.watching(watched), registry)));
             if (!watched.isEmpty()) {
                 namespaces.awaitChange(watched);
                 System.exit(EXIT_SOFTWARE);
@@ -87,6 +96,28 @@ public final class OperatorMain {
         } catch (IOException | RuntimeException e) {
             log.error("Cannot run the operator", e);
             System.exit(EXIT_SOFTWARE);
+        }
+    }
+
+    /** Each attempt has its own client, because only closing the client stops the informers of an operator that has failed to start. */
+    private static MoorageOperator start(OperatorConfig config, PrometheusMeterRegistry registry) {
+        Set<Meter> ofProcess = Set.copyOf(registry.getMeters());
+        KubernetesClient kubernetes = Moorage.clientBuilder().build();
+        MoorageOperator operator = null;
+        try {
+            operator = new MoorageOperator(kubernetes, config, registry, true);
+            operator.start();
+            return operator;
+        } catch (RuntimeException e) {
+            if (operator != null) {
+                operator.close();
+            }
+            kubernetes.close();
+            // These gauges would keep reading the closed operator.
+            registry.getMeters().stream()
+                    .filter(meter -> !ofProcess.contains(meter))
+                    .forEach(registry::remove);
+            throw e;
         }
     }
 }

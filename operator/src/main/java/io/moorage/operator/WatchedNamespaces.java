@@ -1,10 +1,15 @@
 package io.moorage.operator;
 
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
+import io.fabric8.kubernetes.client.CustomResource;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
+import io.moorage.protocol.Reasons;
 import java.net.HttpURLConnection;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -23,25 +28,52 @@ final class WatchedNamespaces {
     private final Set<String> configured;
     private final long intervalMs;
 
-    /** @param configured empty: all, which needs no check */
+    /** @param configured empty: all */
     WatchedNamespaces(KubernetesClient kubernetes, Set<String> configured, long intervalMs) {
         this.kubernetes = kubernetes;
         this.configured = Set.copyOf(configured);
         this.intervalMs = intervalMs;
     }
 
-    /** Waits until at least one namespace is readable. An empty set would mean all namespaces. */
+    /**
+     * Waits until Kubernetes serves all our kinds of resources, and at least one namespace is readable. Logs what it waits for.
+     *
+     * @return empty for all namespaces
+     */
     Set<String> awaitReadable() throws InterruptedException {
-        Set<String> readable = readable(Set.of());
-        while (readable.isEmpty() && !configured.isEmpty()) {
-            LOG.warn(
-                    "The operator may not read StorageClusters in any of the namespaces {}: create them, and install the chart"
-                            + " again, which grants the rights",
-                    configured);
+        while (true) {
+            String definition = CustomResource.getCRDName(StorageCluster.class);
+            try {
+                Set<String> readable = readable();
+                if (readable.isEmpty() && !configured.isEmpty()) {
+                    LOG.warn(
+                            "The operator may not read StorageClusters in any of the namespaces {}: create them, and install the chart"
+                                    + " again, which grants the rights",
+                            configured);
+                } else {
+                    for (var type : Moorage.resources()) {
+                        definition = CustomResource.getCRDName(type);
+                        listOne(type, readable.stream().findFirst());
+                    }
+                    return readable;
+                }
+            } catch (KubernetesClientException e) {
+                LOG.warn("{}", explain(e, definition));
+            }
             TimeUnit.MILLISECONDS.sleep(intervalMs);
-            readable = readable(Set.of());
         }
-        return readable;
+    }
+
+    private static String explain(KubernetesClientException failure, String definition) {
+        return switch (failure.getCode()) {
+            case HttpURLConnection.HTTP_NOT_FOUND ->
+                "Waiting for the custom resource definition " + definition
+                        + ", which Kubernetes lacks: upgrade the chart with"
+                        + " definitions.apply=true, or apply its directory crds with `kubectl apply --server-side -k`";
+            case HttpURLConnection.HTTP_FORBIDDEN ->
+                "The operator may not read " + definition + ": install the chart again, which grants the rights";
+            default -> "Waiting for the Kubernetes API: " + Reasons.of(failure);
+        };
     }
 
     /** Blocks until the set of readable namespaces differs from the given one. */
@@ -49,27 +81,34 @@ final class WatchedNamespaces {
         Set<String> readable = watched;
         while (readable.equals(watched)) {
             TimeUnit.MILLISECONDS.sleep(intervalMs);
-            readable = readable(watched);
+            try {
+                readable = readable();
+            } catch (KubernetesClientException e) {
+                LOG.debug("Cannot check the operator's rights", e);
+            }
         }
         LOG.warn("The operator may read the namespaces {} now, instead of {}", readable, watched);
     }
 
-    /** @param otherwise decides about a namespace for which Kubernetes gives no answer */
-    private Set<String> readable(Set<String> otherwise) {
+    /** @throws KubernetesClientException Kubernetes neither answers nor forbids a request */
+    private Set<String> readable() {
         Set<String> readable = new TreeSet<>();
         for (String namespace : configured) {
             try {
-                kubernetes
-                        .resources(StorageCluster.class)
-                        .inNamespace(namespace)
-                        .list(new ListOptionsBuilder().withLimit(1L).build());
+                listOne(StorageCluster.class, Optional.of(namespace));
                 readable.add(namespace);
             } catch (KubernetesClientException e) {
-                if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN && otherwise.contains(namespace)) {
-                    readable.add(namespace);
+                if (e.getCode() != HttpURLConnection.HTTP_FORBIDDEN) {
+                    throw e;
                 }
             }
         }
         return readable;
+    }
+
+    private <T extends HasMetadata> void listOne(Class<T> type, Optional<String> namespace) {
+        var all = kubernetes.resources(type);
+        (namespace.isPresent() ? all.inNamespace(namespace.get()) : all.inAnyNamespace())
+                .list(new ListOptionsBuilder().withLimit(1L).build());
     }
 }

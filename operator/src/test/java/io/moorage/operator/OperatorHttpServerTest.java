@@ -32,7 +32,7 @@ class OperatorHttpServerTest {
         Config config = new ConfigBuilder(Config.empty())
                 .withMasterUrl(kubernetes.url())
                 .build();
-        server = new OperatorHttpServer(health, metrics, registry, () -> true, config);
+        server = new OperatorHttpServer(health, metrics, registry, () -> true, () -> true, config);
         server.start();
     }
 

@@ -3,6 +3,9 @@ package io.moorage.operator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.fabric8.kubernetes.api.model.StatusBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.testkit.MockKubernetes;
@@ -11,6 +14,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 class WatchedNamespacesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -55,6 +61,36 @@ class WatchedNamespacesTest {
         assertThat(changed).isNotDone();
         forbid("b", 1);
         await().atMost(PATIENCE).until(changed::isDone);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "a, namespaces/a/storageclusters, 404, definition storageclusters.moorage.io",
+        "a, namespaces/a/storageclusters, 504, Waiting for the Kubernetes API",
+        ", backups, 404, definition backups.moorage.io",
+        ", volumes, 403, may not read volumes.moorage.io"
+    })
+    void saysWhatItWaitsFor(String namespace, String path, int code, String message) throws Exception {
+        kubernetes
+                .server()
+                .expect()
+                .get()
+                .withPath("/apis/moorage.io/v1beta1/" + path + "?limit=1")
+                .andReturn(code, new StatusBuilder().withCode(code).build())
+                .times(2);
+        String[] configured = namespace == null ? new String[0] : new String[] {namespace, "other"};
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        Logger logger = (Logger) LoggerFactory.getLogger(WatchedNamespaces.class);
+        logger.addAppender(log);
+        try {
+            assertThat(namespaces(configured).awaitReadable()).containsExactly(configured);
+        } finally {
+            logger.detachAppender(log);
+        }
+        assertThat(log.list)
+                .isNotEmpty()
+                .allMatch(line -> line.getFormattedMessage().contains(message));
     }
 
     private WatchedNamespaces namespaces(String... configured) {

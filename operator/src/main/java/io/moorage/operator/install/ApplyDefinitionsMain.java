@@ -7,10 +7,13 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.KubernetesClientTimeoutException;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.crds.Moorage;
+import io.moorage.operator.common.KubernetesPatience;
+import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -24,29 +27,34 @@ import org.slf4j.LoggerFactory;
  */
 public final class ApplyDefinitionsMain {
     private static final Logger LOG = LoggerFactory.getLogger(ApplyDefinitionsMain.class);
-    private static final Duration WAIT = Duration.ofSeconds(60);
+    /** For all definitions together. At 240 s, the deadline of the chart's Job, Kubernetes deletes the pod with its log. */
+    private static final Duration WAIT = Duration.ofSeconds(150);
+
+    private static final Duration PAUSE = Duration.ofSeconds(1);
 
     /** Field manager. The same for all versions, so that fields that a new version no longer sets are removed. */
     static final String FIELD_MANAGER = "moorage-definitions";
 
     private ApplyDefinitionsMain() {}
 
-    public static void main(String[] args) {
+    public static void main(String[] args) throws InterruptedException {
         int code;
-        try (KubernetesClient client = Moorage.clientBuilder().build()) {
+        try (KubernetesClient client = KubernetesPatience.clientWithoutRetries()) {
             code = run(client, WAIT);
         }
         System.exit(code);
     }
 
-    static int run(KubernetesClient client, Duration wait) {
+    static int run(KubernetesClient client, Duration wait) throws InterruptedException {
+        KubernetesPatience patience =
+                new KubernetesPatience(PAUSE, Instant.now().plus(wait));
         for (CustomResourceDefinition definition : definitions()) {
             String name = definition.getMetadata().getName();
             try {
-                apply(client, definition, wait);
+                patience.retry("apply " + name, () -> apply(client, definition, patience.deadline()));
                 LOG.info("{} is up to date", name);
             } catch (KubernetesClientException e) {
-                LOG.error("Cannot apply {}: {}", name, e.getMessage());
+                LOG.error("Cannot apply {}: {}", name, Reasons.of(e), e);
                 return 1;
             }
         }
@@ -63,14 +71,17 @@ public final class ApplyDefinitionsMain {
      *
      * @throws KubernetesClientTimeoutException the API server does not serve it in time
      */
-    private static void apply(KubernetesClient client, CustomResourceDefinition definition, Duration wait) {
+    private static CustomResourceDefinition apply(
+            KubernetesClient client, CustomResourceDefinition definition, Instant deadline) {
         var resource = client.apiextensions().v1().customResourceDefinitions().resource(definition);
         resource.fieldManager(FIELD_MANAGER).forceConflicts().serverSideApply();
-        client.apiextensions()
+        long waitMs = Math.max(
+                PAUSE.toMillis(), Duration.between(Instant.now(), deadline).toMillis());
+        return client.apiextensions()
                 .v1()
                 .customResourceDefinitions()
                 .withName(definition.getMetadata().getName())
-                .waitUntilCondition(ApplyDefinitionsMain::isServed, wait.toMillis(), TimeUnit.MILLISECONDS);
+                .waitUntilCondition(ApplyDefinitionsMain::isServed, waitMs, TimeUnit.MILLISECONDS);
     }
 
     /** Whether the API server has accepted the names and answers requests for the resource. */

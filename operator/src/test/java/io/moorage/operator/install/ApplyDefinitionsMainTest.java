@@ -28,7 +28,7 @@ class ApplyDefinitionsMainTest {
     @Test
     void appliesAllDefinitionsAndTakesOverFields() throws InterruptedException {
         ApplyDefinitionsMain.definitions().forEach(definition -> answers(definition, "True"));
-        assertThat(ApplyDefinitionsMain.run(client, Duration.ofSeconds(20))).isZero();
+        assertThat(ApplyDefinitionsMain.run(client, Duration.ofMinutes(2))).isZero();
         assertThat(patches())
                 .hasSize(Moorage.resources().size())
                 .allMatch(path -> path.contains("fieldManager=" + ApplyDefinitionsMain.FIELD_MANAGER))
@@ -37,13 +37,29 @@ class ApplyDefinitionsMainTest {
     }
 
     @Test
-    void failsWhenDefinitionIsNotEstablishedInTime() {
+    void failsWhenDefinitionIsNotEstablishedInTime() throws InterruptedException {
         ApplyDefinitionsMain.definitions().forEach(definition -> answers(definition, "False"));
         assertThat(ApplyDefinitionsMain.run(client, Duration.ofMillis(200))).isOne();
     }
 
     @Test
-    void failsWithoutPermission() {
+    void waitsForAnOverloadedKubernetes() throws InterruptedException {
+        server.expect()
+                .patch()
+                .withPath(patchPath(ApplyDefinitionsMain.definitions().get(1)))
+                .andReturn(504, new StatusBuilder().withCode(504).build())
+                .once();
+        ApplyDefinitionsMain.definitions().forEach(definition -> answers(definition, "True"));
+
+        try (KubernetesClient impatient = server.createClient(builder ->
+                builder.editOrNewConfig().withRequestRetryBackoffLimit(0).endConfig())) {
+            assertThat(ApplyDefinitionsMain.run(impatient, Duration.ofMinutes(2)))
+                    .isZero();
+        }
+    }
+
+    @Test
+    void failsWithoutPermission() throws InterruptedException {
         server.expect()
                 .patch()
                 .withPath(patchPath(ApplyDefinitionsMain.definitions().get(0)))
