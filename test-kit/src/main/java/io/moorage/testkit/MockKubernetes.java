@@ -32,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -68,19 +67,7 @@ public final class MockKubernetes implements AutoCloseable {
     }
 
     public void stop() {
-        destroy(server);
-    }
-
-    /**
-     * Stops a mock server. Fabric8 closes the event loops as soon as the port is closed, and then registers a listener with them. On a busy
-     * machine they have ended by then, and refuse it.
-     */
-    public static void destroy(KubernetesMockServer server) {
-        try {
-            server.destroy();
-        } catch (RejectedExecutionException e) {
-            // The server has stopped.
-        }
+        server.destroy();
     }
 
     public KubernetesMockServer server() {

@@ -56,6 +56,8 @@ import java.util.stream.Stream;
 @ControllerConfiguration(
         name = "storageuser",
         fieldManager = Names.OPERATOR,
+        // Otherwise the SDK may ignore the name of a deleted user for good: docs/development/upstream/operator-sdk.md.
+        triggerReconcilerOnAllEvents = true,
         generationAwareEventProcessing = false,
         informer = @Informer(onUpdateFilter = UserChangeFilter.class))
 @GradualRetry(maxAttempts = -1, initialInterval = 1000, intervalMultiplier = 2, maxInterval = 60_000)
@@ -122,7 +124,7 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
 
     @Override
     public UpdateControl<StorageUser> reconcile(StorageUser user, Context<StorageUser> context) {
-        if (CustomResources.isPaused(user)) {
+        if (context.isPrimaryResourceDeleted() || user.isMarkedForDeletion() || CustomResources.isPaused(user)) {
             return UpdateControl.noUpdate();
         }
         String namespace = user.getMetadata().getNamespace();

@@ -7,7 +7,6 @@ import io.fabric8.kubernetes.api.model.NodeBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
 import io.moorage.operator.cluster.ClusterObserver.MachineZones;
-import io.moorage.testkit.MockKubernetes;
 import java.time.Instant;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -29,7 +28,7 @@ class MachineZonesTest {
     @AfterEach
     void stop() {
         client.close();
-        MockKubernetes.destroy(server);
+        server.destroy();
     }
 
     @Test
