@@ -34,8 +34,11 @@ spec:
       message: API servers may change only nodes and maintenance in the spec of their StorageCluster
       reason: Forbidden
     - expression: >-
-        ['labels', 'annotations', 'finalizers', 'ownerReferences'].all(field,
+        ['labels', 'finalizers', 'ownerReferences'].all(field,
         variables.before.metadata[?field] == variables.after.metadata[?field])
+        && [variables.before, variables.after].all(cluster, !has(cluster.metadata.annotations)
+        || cluster.metadata.annotations.all(key, key == 'moorage.io/autoscaled-nodes'
+        || variables.before.metadata[?'annotations'][?key] == variables.after.metadata[?'annotations'][?key]))
       message: API servers may not change the metadata of their StorageCluster
       reason: Forbidden
 ---

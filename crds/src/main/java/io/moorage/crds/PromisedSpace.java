@@ -71,6 +71,15 @@ public final class PromisedSpace {
      *
      * @return empty if there is no limit, or no node answers
      */
+    public static OptionalLong limitBytes(StorageCluster cluster, List<NodeStatus> nodes) {
+        return limitBytes(
+                StorageClusterSpecBuilder.builder(cluster.getSpec())
+                        .nodes(DesiredNodes.of(cluster))
+                        .build(),
+                nodes);
+    }
+
+    /** As {@link #limitBytes(StorageCluster, List)}, without the nodes that autoscaling has added or removed. */
     public static OptionalLong limitBytes(StorageClusterSpec spec, List<NodeStatus> nodes) {
         Integer percent = spec.storage().overcommitPercent();
         OptionalDouble disk = nodes.stream()
@@ -97,7 +106,7 @@ public final class PromisedSpace {
             LongFunction<String> format,
             Remedies remedies) {
         OptionalLong limit = limitBytes(
-                cluster.getSpec(),
+                cluster,
                 cluster.getStatus() == null ? List.of() : cluster.getStatus().nodes());
         long possible =
                 limit.isEmpty() ? Long.MAX_VALUE : (long) (Math.max(0, limit.getAsLong() - othersBytes) / diskFactor);

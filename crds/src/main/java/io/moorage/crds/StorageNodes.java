@@ -69,7 +69,7 @@ public final class StorageNodes {
     }
 
     private static Stream<String> names(StorageCluster cluster) {
-        return IntStream.range(0, cluster.getSpec().nodes())
+        return IntStream.range(0, DesiredNodes.of(cluster))
                 .mapToObj(ordinal -> node(cluster.getMetadata().getName(), ordinal));
     }
 

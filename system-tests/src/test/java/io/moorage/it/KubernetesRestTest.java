@@ -18,11 +18,13 @@ import io.moorage.api.kubernetes.KubernetesControlPlane;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.NodeStatusBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec;
 import io.moorage.crds.StorageClusterSpec.MaintenanceMode;
+import io.moorage.crds.StorageClusterSpec.NodeAutoscaling;
 import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.DeletedVolume;
@@ -42,6 +44,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -625,6 +628,42 @@ class KubernetesRestTest {
                 .contains("3 replicas", "kubectl scale storagecluster/local --replicas=N -n storage");
         assertProblem(rest.send("DELETE", "/storage/nodes/node-9", null), 404, "not-found");
         assertThat(storageCluster().getSpec().nodes()).isEqualTo(3);
+    }
+
+    @Test
+    void repeatedRemovalOfAnAutoscaledNodeConcernsOnlyThatNode() throws Exception {
+        StorageCluster before = storageCluster();
+        StorageCluster scaled = storageCluster();
+        scaled.getMetadata().getAnnotations().put(DesiredNodes.ANNOTATION, "4 instead of 3");
+        scaled.setSpec(StorageClusterSpecBuilder.builder(before.getSpec())
+                .autoscaling(new NodeAutoscaling(3, 4, null, null))
+                .build());
+        scaled.setStatus(StorageClusterStatusBuilder.builder(before.getStatus())
+                .nodes(Stream.concat(
+                                before.getStatus().nodes().stream(),
+                                Stream.of(NodeStatusBuilder.builder()
+                                        .name("node-3")
+                                        .build()))
+                        .toList())
+                .build());
+        replaceCluster(scaled);
+        try {
+            assertThat(DesiredNodes.of(storageCluster())).isEqualTo(4);
+            for (int i = 0; i < 2; i++) {
+                HttpResponse<byte[]> removed = rest.send("DELETE", "/storage/nodes/node-3", null);
+                assertStatus(removed, 202);
+                assertThat(removed.headers().firstValue("Location")).contains("/storage/nodes/node-3");
+                assertThat(DesiredNodes.of(storageCluster())).isEqualTo(3);
+            }
+        } finally {
+            replaceCluster(before);
+        }
+        await().untilAsserted(() -> assertStatus(rest.send("GET", "/storage/nodes/node-3", null), 404));
+    }
+
+    private static void replaceCluster(StorageCluster cluster) {
+        admin.resource(cluster).unlock().update();
+        admin.resource(cluster).unlock().updateStatus();
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.moorage.api.kubernetes.ResourcePatcher.JsonPatch;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec.Maintenance;
@@ -32,7 +33,7 @@ import java.util.stream.IntStream;
 /**
  * Shows, cordons, drains and scales storage nodes by changing the StorageCluster. Thread-safe.
  *
- * <p>Changes only spec.nodes and spec.maintenance: the chart's admission policy refuses API servers any other field.
+ * <p>Changes only spec.nodes, spec.maintenance and the annotation of {@link DesiredNodes}: the chart's admission policy refuses API servers any other field.
  */
 final class KubernetesNodes {
     private static final String MAINTENANCE = "/spec/maintenance";
@@ -94,7 +95,7 @@ final class KubernetesNodes {
     /** Whether a node is reported or requested. */
     private static boolean exists(StorageCluster cluster, String node) {
         return ClusterWatch.nodes(cluster).contains(node)
-                || IntStream.range(0, cluster.getSpec().nodes())
+                || IntStream.range(0, DesiredNodes.of(cluster))
                         .anyMatch(ordinal -> name(cluster, ordinal).equals(node));
     }
 
@@ -116,8 +117,8 @@ final class KubernetesNodes {
                 .or(() -> nameOf.apply(view.address()))
                 .orElse(view.address());
         Optional<MaintenanceMode> mode = cluster.flatMap(c -> maintenance(c, name));
-        boolean leaving = cluster.filter(c -> ClusterWatch.nodes(c).contains(name)
-                        && ordinal(name) >= c.getSpec().nodes())
+        boolean leaving = cluster.filter(
+                        c -> ClusterWatch.nodes(c).contains(name) && ordinal(name) >= DesiredNodes.of(c))
                 .isPresent();
         String state = cluster.flatMap(c -> reported(c, name))
                 .map(reported -> Objects.requireNonNullElse(reported.state(), ""))
@@ -228,15 +229,19 @@ final class KubernetesNodes {
             throw new MoorageException(
                     ErrorCode.ERROR_CODE_INVALID_ARGUMENT, "count is " + count.getAsInt() + "; it must be 1 or more");
         }
-        return setNodes(cluster -> count.orElse(cluster.getSpec().nodes() + 1));
+        Scaling scaling = setNodes(cluster -> count.orElse(DesiredNodes.of(cluster) + 1));
+        int after = DesiredNodes.of(scaling.cluster());
+        // Answers with the last node to be added or removed.
+        String last = name(scaling.cluster(), scaling.removes() ? after : after - 1);
+        return get(Optional.of(scaling.cluster()), last).orElseGet(() -> withoutPod(last, scaling.removes()));
     }
 
     ManagedNode remove(String node) {
-        return setNodes(cluster -> {
+        Scaling scaling = setNodes(cluster -> {
             if (!exists(cluster, node)) {
                 throw notFound(node);
             }
-            int nodes = cluster.getSpec().nodes();
+            int nodes = DesiredNodes.of(cluster);
             if (ordinal(node) < nodes - 1) {
                 throw new MoorageException(
                         ErrorCode.ERROR_CODE_UNSAFE,
@@ -247,16 +252,20 @@ final class KubernetesNodes {
             // A node beyond the present number is being removed already.
             return Math.min(nodes, ordinal(node));
         });
+        return get(Optional.of(scaling.cluster()), node).orElseGet(() -> withoutPod(node, true));
     }
 
-    /** Changes spec.nodes, and returns the last node to be added or removed. */
-    private ManagedNode setNodes(ToIntFunction<StorageCluster> count) {
+    /** @param cluster after the change */
+    private record Scaling(StorageCluster cluster, boolean removes) {}
+
+    /** Changes spec.nodes, and drops the choice of autoscaling, which would still count if spec.nodes kept its value. */
+    private Scaling setNodes(ToIntFunction<StorageCluster> count) {
         int[] before = {0};
         StorageCluster changed = patcher.patch(
                 resource(),
                 "patch storagecluster '" + kubernetes.cluster() + "' (spec.nodes)",
                 cluster -> {
-                    before[0] = cluster.getSpec().nodes();
+                    before[0] = DesiredNodes.of(cluster);
                     int after = count.applyAsInt(cluster);
                     if (after > before[0]) {
                         kubernetes.requireCluster("no node can be added");
@@ -269,19 +278,20 @@ final class KubernetesNodes {
                                         .collect(Collectors.toCollection(LinkedHashSet::new)));
                     }
                     JsonPatch patch = new JsonPatch(cluster);
+                    if (after != before[0] && DesiredNodes.annotation(cluster).isPresent()) {
+                        patch.remove("/metadata/annotations/" + DesiredNodes.ANNOTATION.replace("/", "~1"));
+                    }
                     return after == before[0] ? patch : patch.set("/spec/nodes", after);
                 },
                 this::noCluster);
-        int after = changed.getSpec().nodes();
+        int after = DesiredNodes.of(changed);
         // A request that follows this one must see the change.
         watch.await(
                 () -> watch.cluster()
-                        .filter(cluster -> cluster.getSpec().nodes() == after)
+                        .filter(cluster -> DesiredNodes.of(cluster) == after)
                         .isPresent(),
                 WATCH_DELAY);
-        boolean removes = after < before[0];
-        String last = name(changed, removes ? after : after - 1);
-        return get(Optional.of(changed), last).orElseGet(() -> withoutPod(last, removes));
+        return new Scaling(changed, after < before[0]);
     }
 
     private String scaleCommand(String count) {

@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec.StorageSpec;
@@ -118,7 +119,7 @@ final class DiskGrowth {
     }
 
     private static boolean isInUse(StorageCluster cluster, PersistentVolumeClaim claim) {
-        return IntStream.range(0, cluster.getSpec().nodes())
+        return IntStream.range(0, DesiredNodes.of(cluster))
                 .anyMatch(ordinal -> claim.getMetadata().getName().endsWith("-" + Names.node(cluster, ordinal)));
     }
 

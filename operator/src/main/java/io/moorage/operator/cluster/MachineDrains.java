@@ -1,5 +1,7 @@
 package io.moorage.operator.cluster;
 
+import io.fabric8.kubernetes.api.model.Node;
+import io.fabric8.kubernetes.api.model.NodeSpec;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -33,6 +35,9 @@ import org.slf4j.LoggerFactory;
 final class MachineDrains {
     private static final Logger LOG = LoggerFactory.getLogger(MachineDrains.class);
 
+    /** Karpenter sets a taint instead of a cordon. The second name is that of its versions before 1.0. */
+    private static final Set<String> DRAIN_TAINTS = Set.of("karpenter.sh/disrupted", "karpenter.sh/disruption");
+
     private MachineDrains() {}
 
     static boolean deletesDisks(StorageCluster cluster) {
@@ -45,8 +50,13 @@ final class MachineDrains {
             return Set.of();
         }
         try {
-            Set<String> cordoned = kubernetes.nodes().withField("spec.unschedulable", "true").list().getItems().stream()
-                    .map(machine -> machine.getMetadata().getName())
+            // No selector finds taints, and a list of all machines could have thousands.
+            Set<String> cordoned = nodePods.stream()
+                    .map(pod -> pod.getSpec().getNodeName())
+                    .filter(machine -> machine != null && !machine.isEmpty())
+                    .distinct()
+                    .filter(machine ->
+                            isCordoned(kubernetes.nodes().withName(machine).get()))
                     .collect(Collectors.toSet());
             return nodePods.stream()
                     .filter(pod -> cordoned.contains(pod.getSpec().getNodeName()))
@@ -54,11 +64,18 @@ final class MachineDrains {
                     .collect(Collectors.toSet());
         } catch (KubernetesClientException e) {
             LOG.warn(
-                    "StorageCluster {}: drains wait, because machines cannot be listed: {}",
+                    "StorageCluster {}: drains wait, because machines cannot be read: {}",
                     cluster.getMetadata().getName(),
                     e.getMessage());
             return Set.of();
         }
+    }
+
+    private static boolean isCordoned(Node machine) {
+        NodeSpec spec = machine == null ? null : machine.getSpec();
+        return spec != null
+                && (Boolean.TRUE.equals(spec.getUnschedulable())
+                        || spec.getTaints().stream().anyMatch(taint -> DRAIN_TAINTS.contains(taint.getKey())));
     }
 
     /** Whether a storage node is no member of any group, and all members have all their data. */

@@ -1,20 +1,27 @@
 package io.moorage.operator.cluster;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec.NodeAutoscaling;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.operator.common.GoDuration;
+import io.moorage.operator.common.Names;
 import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Decides spec.nodes by how full the disks are, where spec.autoscaling is set. Adds a node when more than the target is
+ * Decides {@link DesiredNodes} by how full the disks are, where spec.autoscaling is set. Adds a node when more than the target is
  * used. Removes one when the remaining nodes would stay 20 percentage points below the target. Changes the number by
  * one at a time, and only when nothing else changes; only the bounds minNodes and maxNodes apply at once.
  *
- * @param nodes the new value of spec.nodes
+ * @param nodes the new number of storage nodes
  * @param reason why
  */
 record NodeAutoscaler(int nodes, String reason) {
@@ -28,7 +35,7 @@ record NodeAutoscaler(int nodes, String reason) {
     static Optional<NodeAutoscaler> decide(
             StorageCluster cluster, StorageClusterStatus status, boolean settled, Instant now) {
         NodeAutoscaling bounds = cluster.getSpec().autoscaling();
-        int nodes = cluster.getSpec().nodes();
+        int nodes = DesiredNodes.of(cluster);
         if (bounds == null) {
             return Optional.empty();
         }
@@ -70,10 +77,33 @@ record NodeAutoscaler(int nodes, String reason) {
         return Optional.empty();
     }
 
+    /**
+     * Writes a change to the cluster's annotations. Without a change, it removes a choice that the user has overridden, which would count
+     * again if spec.nodes got its former value back. Fails with 409 if the cluster has changed since it was read.
+     */
+    static void record(
+            StorageCluster cluster, Optional<NodeAutoscaler> change, String time, KubernetesClient kubernetes) {
+        Optional<String> choice = DesiredNodes.annotationFor(
+                cluster, change.map(NodeAutoscaler::nodes).orElse(DesiredNodes.of(cluster)));
+        if (choice.equals(DesiredNodes.annotation(cluster))) {
+            return;
+        }
+        ObjectNode patch = JsonNodeFactory.instance.objectNode();
+        ObjectNode annotations = patch.putObject("metadata")
+                .put("resourceVersion", cluster.getMetadata().getResourceVersion())
+                .putObject("annotations")
+                .put(DesiredNodes.ANNOTATION, choice.orElse(null));
+        if (change.isPresent()) {
+            // One patch for the number and the time: otherwise a crash in between would skip the cool-down.
+            annotations.put(Names.AUTOSCALED_AT, time);
+        }
+        kubernetes.resource(cluster).patch(PatchContext.of(PatchType.JSON_MERGE), patch.toString());
+    }
+
     /** Whether the Volumes stay within spec.storage.overcommitPercent with one node less. */
     private static boolean keepsPromises(StorageCluster cluster, StorageClusterStatus status) {
-        int nodes = cluster.getSpec().nodes();
-        return PromisedSpace.limitBytes(cluster.getSpec(), status.nodes()).stream()
+        int nodes = DesiredNodes.of(cluster);
+        return PromisedSpace.limitBytes(cluster, status.nodes()).stream()
                 .allMatch(limit -> status.promisedBytes() <= limit / nodes * (nodes - 1));
     }
 

@@ -1,23 +1,31 @@
 package io.moorage.operator.cluster;
 
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.Pod;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.crds.CommonTypes.DeletionPolicy;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageClusterStatus;
+import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.operator.common.Names;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
 /**
- * Decides how many storage nodes there are at this moment. New nodes are added at once. Nodes that spec.nodes no longer
- * asks for are drained first; each is removed when it holds no replica any more, the highest ordinal first.
+ * Decides how many storage nodes there are at this moment. New nodes are added at once. Nodes beyond {@link DesiredNodes}
+ * are drained first; each is removed when it holds no replica any more, the highest ordinal first. A node that does not answer is
+ * removed when all groups have healed without it.
  *
  * @param replicas of the StatefulSet
  * @param leaving names of nodes that are being drained or removed
@@ -31,8 +39,9 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
      * @param present current replicas of the StatefulSet; 0 if there is none
      * @param snapshot with all present nodes, including those that are leaving
      */
-    static NodeCount decide(StorageCluster cluster, int present, ClusterSnapshot snapshot) {
-        int target = cluster.getSpec().nodes();
+    static NodeCount decide(
+            StorageCluster cluster, int present, ClusterSnapshot snapshot, List<PersistentVolumeClaim> claims) {
+        int target = DesiredNodes.of(cluster);
         if (target >= present) {
             return new NodeCount(target, Set.of(), Optional.empty());
         }
@@ -41,7 +50,15 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
             return new NodeCount(present, Set.of(), refusal);
         }
         int count = present;
-        while (count > target && isEmpty(Names.node(cluster, count - 1), count - 1, snapshot)) {
+        while (count > target) {
+            String last = Names.node(cluster, count - 1);
+            boolean answers = count <= snapshot.nodes().size()
+                    && snapshot.nodes().get(count - 1).reachable();
+            refusal = answers ? Optional.empty() : findDataOfSilentNode(last, cluster, snapshot, claims);
+            if (refusal.isPresent()
+                    || !(answers ? isEmpty(last, count - 1, snapshot) : isReplaced(last, cluster, snapshot))) {
+                break;
+            }
             count--;
         }
         Set<String> leaving = new HashSet<>();
@@ -49,11 +66,14 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
         for (int ordinal = target; ordinal < present; ordinal++) {
             leaving.add(Names.node(cluster, ordinal));
         }
-        return new NodeCount(count, leaving, Optional.empty());
+        return new NodeCount(count, leaving, refusal);
     }
 
     private static Optional<String> refusal(StorageCluster cluster, ClusterSnapshot snapshot) {
-        int target = cluster.getSpec().nodes();
+        int target = DesiredNodes.of(cluster);
+        String wish =
+                (DesiredNodes.annotationFor(cluster, target).isEmpty() ? "spec.nodes is " : "autoscaling asks for ")
+                        + target;
         int mostMembers = snapshot.ledGroups().stream()
                 .mapToInt(group -> replicas(cluster, group))
                 .max()
@@ -63,14 +83,13 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
                 .filter(code -> code.width() > target)
                 .findFirst();
         if (tooWide.isPresent()) {
-            return Optional.of(
-                    "spec.nodes is " + target + ", but data with the erasure code " + tooWide.get() + " needs "
-                            + tooWide.get().width()
-                            + " storage nodes; they stay until its Volumes, also deleted ones, have a narrower"
-                            + " spec.erasureCoding and their data has moved");
+            return Optional.of(wish + ", but data with the erasure code " + tooWide.get() + " needs "
+                    + tooWide.get().width()
+                    + " storage nodes; they stay until its Volumes, also deleted ones, have a narrower"
+                    + " spec.erasureCoding and their data has moved");
         }
         if (mostMembers > target) {
-            return Optional.of("spec.nodes is " + target + ", but groups have " + mostMembers
+            return Optional.of(wish + ", but groups have " + mostMembers
                     + " replicas, each on another storage node; set spec.nodes to at least " + mostMembers);
         }
         List<NodeReport> nodes = snapshot.nodes();
@@ -89,7 +108,7 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
                 .mapToLong(NodeInfo::getFreeBytes)
                 .sum();
         return bytesToMove > freeBytes * MAX_FILL
-                ? Optional.of("spec.nodes is " + target + ", but the " + staying.size()
+                ? Optional.of(wish + ", but the " + staying.size()
                         + " remaining storage nodes have "
                         + ByteSize.format(freeBytes) + " free, too little for the " + ByteSize.format(bytesToMove)
                         + " on the others; raise"
@@ -107,12 +126,56 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
                 .orElse(group.members().size());
     }
 
-    /** Whether a node answers, holds no replica, and is not a member of any group. */
+    /** Returns why the disk of a node that does not answer may have the only copy of some data. */
+    private static Optional<String> findDataOfSilentNode(
+            String name, StorageCluster cluster, ClusterSnapshot snapshot, List<PersistentVolumeClaim> claims) {
+        StorageClusterStatus status = cluster.getStatus();
+        if (status == null) {
+            return Optional.empty();
+        }
+        for (GroupStatus group : status.groups()) {
+            if (group.members().stream().anyMatch(member -> name.equals(member.node()))
+                    && snapshot.group(GroupId.parse(group.id())).isEmpty()) {
+                return Optional.of("storage node " + name
+                        + " stays, because it does not answer and may have the only replica of group " + group.id()
+                        + "; start it again. If its disk is lost, delete its pod and the claim " + Names.claim(name));
+            }
+        }
+        boolean hasAnswered =
+                status.nodes().stream().anyMatch(node -> node.name().equals(name) && node.id() != null);
+        boolean losesDisk = cluster.getSpec().storage().whenScaled() == DeletionPolicy.DELETE
+                && claims.stream()
+                        .anyMatch(claim -> claim.getMetadata().getName().equals(Names.claim(name))
+                                && claim.getSpec().getVolumeName() != null);
+        return !hasAnswered && losesDisk
+                ? Optional.of("storage node " + name
+                        + " stays, because it has never answered, and the content of its disk is unknown;"
+                        + " start it, or set spec.storage.whenScaled to Retain")
+                : Optional.empty();
+    }
+
+    /** Whether all groups are known to have all their data on other nodes. */
+    private static boolean isReplaced(String name, StorageCluster cluster, ClusterSnapshot snapshot) {
+        return cluster.getStatus() != null
+                && !snapshot.groups().isEmpty()
+                && snapshot.groups().stream().allMatch(group -> group.leader().isPresent())
+                && MachineDrains.isUnused(name, snapshot);
+    }
+
+    /**
+     * Whether a pod belongs to a removed node, and has outlived its grace period. On a dead machine, it remains until the machine is deleted,
+     * so nothing may wait for it.
+     */
+    static boolean isAbandoned(Pod pod, StorageCluster cluster, int present, Instant now) {
+        return Names.ordinal(cluster, pod.getMetadata().getName()) >= present
+                && pod.isMarkedForDeletion()
+                && Instant.parse(pod.getMetadata().getDeletionTimestamp()).isBefore(now);
+    }
+
+    /** Whether a node that answers holds no replica, and is not a member of any group. */
     private static boolean isEmpty(String name, int ordinal, ClusterSnapshot snapshot) {
         boolean isMember = snapshot.memberIds().stream().anyMatch(id -> id.startsWith(name + "."));
-        boolean hasNoReplicas = ordinal < snapshot.nodes().size()
-                && snapshot.nodes().get(ordinal).reachable()
-                && snapshot.nodes().get(ordinal).replicas().isEmpty();
+        boolean hasNoReplicas = snapshot.nodes().get(ordinal).replicas().isEmpty();
         // Only a leader knows all members for certain.
         boolean allMembersKnown =
                 snapshot.groups().stream().allMatch(group -> group.leader().isPresent());

@@ -6,8 +6,6 @@ import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.fabric8.kubernetes.client.dsl.base.PatchContext;
-import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
 import io.javaoperatorsdk.operator.api.reconciler.EventSourceContext;
@@ -22,6 +20,7 @@ import io.moorage.admin.placement.RelocationRules;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
@@ -229,18 +228,19 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     /** Queries the storage nodes, and decides which of them stay and which must be emptied. */
     private ClusterRound observe(
             StorageCluster cluster, CertificateRound tls, List<Pod> pods, KubernetesClient kubernetes, Instant now) {
-        Map<Boolean, List<Pod>> podsByIsNode = pods.stream()
-                .filter(pod -> !Names.isOf(pod, Names.MOVER))
-                .collect(Collectors.partitioningBy(
-                        pod -> Names.ordinal(cluster, pod.getMetadata().getName()) >= 0));
         int replicas = informers.get(cluster, StatefulSet.class).stream()
                 .mapToInt(set -> set.getSpec().getReplicas())
                 .max()
                 .orElse(oneProcess.isPresent() ? 1 : 0);
+        Map<Boolean, List<Pod>> podsByIsNode = pods.stream()
+                .filter(pod -> !Names.isOf(pod, Names.MOVER) && !NodeCount.isAbandoned(pod, cluster, replicas, now))
+                .collect(Collectors.partitioningBy(
+                        pod -> Names.ordinal(cluster, pod.getMetadata().getName()) >= 0));
         ClusterSnapshot snapshot = tls.status() == null
                 ? ClusterObserver.withoutAnswers(cluster, replicas, "the cluster has no certificates yet")
                 : observer.observe(cluster, replicas, podsByIsNode.get(true), now);
-        NodeCount nodeCount = NodeCount.decide(cluster, replicas, snapshot);
+        NodeCount nodeCount =
+                NodeCount.decide(cluster, replicas, snapshot, informers.get(cluster, PersistentVolumeClaim.class));
         ClusterRound round = new ClusterRound(cluster, tls.status(), snapshot, podsByIsNode, nodeCount, informers, now);
         round.draining.addAll(MachineDrains.nodesToEmpty(cluster, round.nodePods, kubernetes));
         round.nodeRefusal = informers.get(cluster, StatefulSet.class).stream()
@@ -464,24 +464,16 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                         .noneMatch(condition -> condition.getReason().equals(ClusterConditions.DISKS_FILLING));
         boolean settled = !awaitsDisks && !round.busy && round.groupProblems.isEmpty() && round.problems.isEmpty();
         Optional<NodeAutoscaler> change = NodeAutoscaler.decide(round.cluster, status, settled, round.now);
+        String time = round.now.truncatedTo(ChronoUnit.SECONDS).toString();
+        NodeAutoscaler.record(round.cluster, change, time, kubernetes);
         if (change.isEmpty()) {
             return status;
         }
-        int before = round.cluster.getSpec().nodes();
-        // One patch for the number and the time: otherwise a crash in between would skip the cool-down.
-        String time = round.now.truncatedTo(ChronoUnit.SECONDS).toString();
-        String patch = String.format(
-                "{\"metadata\":{\"resourceVersion\":\"%s\",\"annotations\":{\"%s\":\"%s\"}},\"spec\":{\"nodes\":%d}}",
-                round.cluster.getMetadata().getResourceVersion(),
-                Names.AUTOSCALED_AT,
-                time,
-                change.get().nodes());
-        kubernetes.resource(round.cluster).patch(PatchContext.of(PatchType.JSON_MERGE), patch);
         events.normal(
                 round.cluster,
                 "Autoscaled",
-                "changed spec.nodes from " + before + " to " + change.get().nodes() + ": "
-                        + change.get().reason());
+                "changed the number of storage nodes from " + DesiredNodes.of(round.cluster) + " to "
+                        + change.get().nodes() + ": " + change.get().reason());
         round.busy = true;
         return StorageClusterStatusBuilder.builder(status).lastScaleTime(time).build();
     }

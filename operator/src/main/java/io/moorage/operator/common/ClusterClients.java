@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.moorage.client.MoorageClient;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.StorageCluster;
 import io.moorage.protocol.InProcess;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -71,7 +72,7 @@ public final class ClusterClients implements AutoCloseable {
                         .list()
                         .getItems();
         int nodes = Math.max(
-                cluster.getSpec().nodes(),
+                DesiredNodes.of(cluster),
                 cluster.getStatus() == null ? 0 : cluster.getStatus().nodes().size());
         return get(cluster, addresses(cluster, nodes, pods));
     }

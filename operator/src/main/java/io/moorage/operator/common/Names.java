@@ -46,7 +46,7 @@ public final class Names {
      */
     public static final String S3_ADDRESS = "moorage.io/s3-address";
 
-    /** StorageCluster annotation: when spec.autoscaling last changed spec.nodes. */
+    /** StorageCluster annotation: when spec.autoscaling last changed the number of storage nodes. */
     public static final String AUTOSCALED_AT = "moorage.io/autoscaled-at";
 
     private Names() {}

@@ -1,5 +1,6 @@
 package io.moorage.operator.volume;
 
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
@@ -104,9 +105,9 @@ final class SharedGroupSelector {
     private static String noSuchGroup(
             StorageCluster cluster, int replicas, TreeSet<Integer> factors, Remedies remedies) {
         String clusterName = cluster.getMetadata().getName();
-        if (replicas > cluster.getSpec().nodes()) {
+        if (replicas > DesiredNodes.of(cluster)) {
             return "spec.replicas is " + replicas + ", but StorageCluster " + clusterName + " has "
-                    + cluster.getSpec().nodes() + " nodes; " + remedies.moreNodes() + ", or lower spec.replicas";
+                    + DesiredNodes.of(cluster) + " nodes; " + remedies.moreNodes() + ", or lower spec.replicas";
         }
         return "spec.replicas is " + replicas + ", but the groups of StorageCluster " + clusterName + " have " + factors
                 + " replicas; " + adviseToAddPool(cluster, replicas) + ", or set spec.replicas to one of these numbers";

@@ -32,8 +32,7 @@ final class SizeAdmission {
             return Optional.empty();
         }
         if (cluster.getStatus() == null
-                || PromisedSpace.limitBytes(
-                                cluster.getSpec(), cluster.getStatus().nodes())
+                || PromisedSpace.limitBytes(cluster, cluster.getStatus().nodes())
                         .isEmpty()) {
             return Optional.of(new Explanation(
                     "ClusterNotReady",

@@ -1,6 +1,7 @@
 package io.moorage.operator.volume;
 
 import com.google.protobuf.ByteString;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
@@ -91,7 +92,7 @@ final class SpecMapping {
         spec.setMountable(
                 current.getMountable() || Boolean.TRUE.equals(volume.getSpec().mountable()));
         spec.setDedicated(volume.getSpec().isolation() == Isolation.DEDICATED);
-        if (volume.getSpec().replicas() <= cluster.getSpec().nodes()) {
+        if (volume.getSpec().replicas() <= DesiredNodes.of(cluster)) {
             spec.setReplicas(volume.getSpec().replicas());
         }
         spec.setErasureCode(VolumeCoding.code(volume, cluster, current.getErasureCode()));

@@ -3,6 +3,7 @@ package io.moorage.operator.volume;
 import com.google.protobuf.ByteString;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.GroupKeys;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
@@ -268,10 +269,10 @@ final class VolumeLocator {
                         .map(VolumeLocation.Unavailable::new))
                 .orElseGet(() -> new VolumeLocation.Unavailable(
                         "GroupNotReady",
-                        volume.getSpec().replicas() > cluster.getSpec().nodes()
+                        volume.getSpec().replicas() > DesiredNodes.of(cluster)
                                 ? "spec.replicas is " + volume.getSpec().replicas() + ", but StorageCluster "
                                         + clusterName + " has "
-                                        + cluster.getSpec().nodes()
+                                        + DesiredNodes.of(cluster)
                                         + " nodes; " + catalog.remedies().moreNodes()
                                 : "waiting for StorageCluster " + clusterName + " to create the volume's own group "
                                         + id));

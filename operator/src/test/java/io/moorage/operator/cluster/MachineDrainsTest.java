@@ -2,13 +2,21 @@ package io.moorage.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.NodeBuilder;
+import io.fabric8.kubernetes.api.model.NodeSpecBuilder;
+import io.fabric8.kubernetes.api.model.Pod;
+import io.fabric8.kubernetes.api.model.PodBuilder;
+import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.crds.CommonTypes.DeletionPolicy;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageSpecBuilder;
 import io.moorage.operator.cluster.resources.ClusterResources.Evictions;
+import io.moorage.testkit.MockKubernetes;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class MachineDrainsTest {
@@ -32,11 +40,46 @@ class MachineDrainsTest {
                 .isEmpty();
     }
 
+    @Test
+    void cordonsAndKarpentersTaintEmptyAMachine() {
+        Map<String, NodeSpecBuilder> machines = Map.of(
+                "cordoned", new NodeSpecBuilder().withUnschedulable(true),
+                "disrupted", new NodeSpecBuilder().addNewTaint("NoSchedule", "karpenter.sh/disrupted", null, null),
+                "dedicated", new NodeSpecBuilder().addNewTaint("NoSchedule", "dedicated", null, "storage"));
+        List<Pod> pods = Stream.of("cordoned", "disrupted", "dedicated", "deleted", null)
+                .map(machine -> new PodBuilder()
+                        .withNewMetadata()
+                        .withName("on-" + machine)
+                        .endMetadata()
+                        .withNewSpec()
+                        .withNodeName(machine)
+                        .endSpec()
+                        .build())
+                .toList();
+        try (MockKubernetes kubernetes = new MockKubernetes();
+                KubernetesClient client = kubernetes.client()) {
+            machines.forEach((name, spec) -> client.resource(new NodeBuilder()
+                            .withNewMetadata()
+                            .withName(name)
+                            .endMetadata()
+                            .withSpec(spec.build())
+                            .build())
+                    .create());
+            assertThat(MachineDrains.nodesToEmpty(cluster(DeletionPolicy.DELETE), pods, client))
+                    .containsExactlyInAnyOrder("on-cordoned", "on-disrupted");
+            assertThat(MachineDrains.nodesToEmpty(cluster(DeletionPolicy.RETAIN), pods, client))
+                    .isEmpty();
+        }
+    }
+
     private Evictions evictions(DeletionPolicy policy, String... draining) {
-        StorageCluster cluster = SnapshotBuilder.cluster(StorageClusterSpecBuilder.builder()
+        return MachineDrains.evictions(cluster(policy), nodes.build(), Set.of(draining), true);
+    }
+
+    private static StorageCluster cluster(DeletionPolicy policy) {
+        return SnapshotBuilder.cluster(StorageClusterSpecBuilder.builder()
                 .nodes(5)
                 .storage(StorageSpecBuilder.builder().whenMachineDrained(policy).build())
                 .build());
-        return MachineDrains.evictions(cluster, nodes.build(), Set.of(draining), true);
     }
 }

@@ -2,6 +2,8 @@ package io.moorage.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.client.KubernetesClient;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.NodeStatusBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec.NodeAutoscaling;
@@ -9,6 +11,7 @@ import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatusBuilder;
 import io.moorage.crds.StorageSpecBuilder;
+import io.moorage.testkit.MockKubernetes;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -59,6 +62,34 @@ class NodeAutoscalerTest {
     void appliesBoundsAtOnce() {
         assertThat(decide(1, 10, "2026-01-01T11:59:00Z", false)).isEqualTo(3);
         assertThat(decide(9, 10, "2026-01-01T11:59:00Z", false)).isEqualTo(6);
+    }
+
+    @Test
+    void leavesTheSpecAloneAndYieldsToItsChanges() {
+        StorageClusterSpecBuilder manifest =
+                StorageClusterSpecBuilder.builder().nodes(3).autoscaling(new NodeAutoscaling(3, 6, 70, "30m"));
+        try (MockKubernetes kubernetes = new MockKubernetes();
+                KubernetesClient client = kubernetes.client()) {
+            StorageCluster cluster =
+                    client.resource(SnapshotBuilder.cluster(manifest.build())).create();
+            NodeAutoscaler.record(cluster, Optional.of(new NodeAutoscaler(4, "full")), NOW.toString(), client);
+            cluster = client.resource(cluster).get();
+            assertThat(cluster.getSpec()).isEqualTo(manifest.build());
+            assertThat(DesiredNodes.of(cluster)).isEqualTo(4);
+
+            int writes = kubernetes.writes();
+            NodeAutoscaler.record(cluster, Optional.empty(), NOW.toString(), client);
+            assertThat(kubernetes.writes()).isEqualTo(writes);
+
+            cluster.setSpec(StorageClusterSpecBuilder.builder().nodes(3).build());
+            assertThat(DesiredNodes.of(cluster)).as("without autoscaling").isEqualTo(3);
+            cluster.setSpec(manifest.nodes(5).build());
+            assertThat(DesiredNodes.of(cluster)).as("scaled by hand").isEqualTo(5);
+            NodeAutoscaler.record(cluster, Optional.empty(), NOW.toString(), client);
+            assertThat(DesiredNodes.of(client.resource(cluster).get()))
+                    .as("scaled back by hand")
+                    .isEqualTo(3);
+        }
     }
 
     private static int decide(int nodes, long used, String last, boolean settled) {

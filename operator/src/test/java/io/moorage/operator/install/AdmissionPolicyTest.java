@@ -14,6 +14,7 @@ import io.fabric8.kubernetes.api.model.admissionregistration.v1.ValidatingAdmiss
 import io.fabric8.kubernetes.api.model.admissionregistration.v1.ValidatingAdmissionPolicySpec;
 import io.fabric8.kubernetes.api.model.admissionregistration.v1.Validation;
 import io.fabric8.kubernetes.client.utils.Serialization;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec;
 import io.moorage.operator.common.Names;
@@ -91,13 +92,23 @@ class AdmissionPolicyTest {
     @ParameterizedTest
     @ValueSource(strings = {"labels", "annotations", "finalizers", "ownerReferences"})
     void refusesChangesOfMetadata(String field) throws Exception {
-        Map<String, Object> before = cluster(Map.of("resourceVersion", "1", field, "a"), Map.of());
+        Map<String, Object> before = cluster(Map.of("resourceVersion", "1", field, Map.of("key", "a")), Map.of());
 
-        assertThat(refusal(before, cluster(Map.of("resourceVersion", "2", field, "a"), Map.of())))
+        assertThat(refusal(before, cluster(Map.of("resourceVersion", "2", field, Map.of("key", "a")), Map.of())))
                 .isEmpty();
-        assertThat(refusal(before, cluster(Map.of("resourceVersion", "2", field, "b"), Map.of())))
+        assertThat(refusal(before, cluster(Map.of("resourceVersion", "2", field, Map.of("key", "b")), Map.of())))
                 .hasValueSatisfying(message -> assertThat(message).contains("metadata"));
         assertThat(refusal(before, cluster(Map.of("resourceVersion", "2"), Map.of())))
+                .isPresent();
+    }
+
+    @Test
+    void allowsDroppingTheChoiceOfAutoscaling() throws Exception {
+        Map<String, Object> before =
+                cluster(Map.of("annotations", Map.of(DesiredNodes.ANNOTATION, "4 instead of 3")), Map.of());
+
+        assertThat(refusal(before, cluster(Map.of(), Map.of()))).isEmpty();
+        assertThat(refusal(before, cluster(Map.of("annotations", Map.of("other", "a")), Map.of())))
                 .isPresent();
     }
 

@@ -6,6 +6,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
@@ -107,10 +108,9 @@ final class GroupCreation {
             return Optional.of("group " + desired.id() + " may have held data, and no storage node has a replica of it."
                     + " The operator does not create it anew; bring back the disks of its storage nodes");
         }
-        if (snapshot.nodes().size() < cluster.getSpec().nodes()) {
-            return Optional.of(
-                    "groups are created when all " + cluster.getSpec().nodes() + " storage nodes exist; "
-                            + snapshot.nodes().size() + " exist now");
+        if (snapshot.nodes().size() < DesiredNodes.of(cluster)) {
+            return Optional.of("groups are created when all " + DesiredNodes.of(cluster) + " storage nodes exist; "
+                    + snapshot.nodes().size() + " exist now");
         }
         if (ErasureCode.of(desired.id()).isPresent()
                 && snapshot.ledGroups().stream()
@@ -128,7 +128,7 @@ final class GroupCreation {
 
     private List<NodeInfo> candidates() {
         return snapshot.nodes().stream()
-                .limit(cluster.getSpec().nodes())
+                .limit(DesiredNodes.of(cluster))
                 .flatMap(node -> node.info().stream())
                 .filter(info -> policy.takesReplicas(info.getName()))
                 .toList();

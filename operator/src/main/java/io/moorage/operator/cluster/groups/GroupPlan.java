@@ -2,6 +2,7 @@ package io.moorage.operator.cluster.groups;
 
 import com.google.common.math.IntMath;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec.GroupPool;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
@@ -99,7 +100,7 @@ public final class GroupPlan {
                                     volume.getMetadata().getGeneration()),
                             Long::sum));
         }
-        int nodes = cluster.getSpec().nodes();
+        int nodes = DesiredNodes.of(cluster);
         epochs.forEach((code, epoch) -> {
             Set<GroupId> groups = new TreeSet<>(Comparator.comparing(GroupId::toString));
             previousReplicas.keySet().stream()
@@ -189,7 +190,7 @@ public final class GroupPlan {
                     .sorted(Comparator.comparing(GroupPool::replicas).reversed())
                     .toList();
         }
-        int nodes = cluster.getSpec().nodes();
+        int nodes = DesiredNodes.of(cluster);
         return List.of(new GroupPool(nodes >= 3 ? 3 : 1, nodes));
     }
 

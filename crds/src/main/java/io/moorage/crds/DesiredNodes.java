@@ -1,0 +1,45 @@
+package io.moorage.crds;
+
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * How many storage nodes a cluster should have: spec.nodes, unless autoscaling has chosen another number.
+ *
+ * <p>spec.nodes belongs to the user's manifest, so autoscaling records its choice in an annotation, such as "4 instead of 3". The choice
+ * counts only while spec.nodes has the second number, so scaling by hand overrides it. Unlike the status, an annotation survives the
+ * restore of a backup of Kubernetes.
+ */
+@NullMarked
+public final class DesiredNodes {
+    public static final String ANNOTATION = "moorage.io/autoscaled-nodes";
+
+    /** The first number has the range of spec.nodes. */
+    private static final Pattern CHOICE = Pattern.compile("([1-9][0-9]?|100) instead of ([0-9]{1,3})");
+
+    private DesiredNodes() {}
+
+    public static int of(StorageCluster cluster) {
+        int inSpec = cluster.getSpec().nodes();
+        return annotation(cluster)
+                .filter(text -> cluster.getSpec().autoscaling() != null)
+                .map(CHOICE::matcher)
+                .filter(Matcher::matches)
+                .filter(choice -> Integer.parseInt(choice.group(2)) == inSpec)
+                .map(choice -> Integer.parseInt(choice.group(1)))
+                .orElse(inSpec);
+    }
+
+    /** Returns the present value of the annotation, even if it no longer counts. */
+    public static Optional<String> annotation(StorageCluster cluster) {
+        return Optional.ofNullable(cluster.getMetadata().getAnnotations()).map(all -> all.get(ANNOTATION));
+    }
+
+    /** Returns the value of the annotation that asks for a number of nodes; empty if spec.nodes has that number. */
+    public static Optional<String> annotationFor(StorageCluster cluster, int nodes) {
+        int inSpec = cluster.getSpec().nodes();
+        return nodes == inSpec ? Optional.empty() : Optional.of(nodes + " instead of " + inSpec);
+    }
+}
