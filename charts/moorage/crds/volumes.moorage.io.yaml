@@ -345,7 +345,7 @@ spec:
                         pattern: "^[-A-Za-z0-9_][-A-Za-z0-9_.]*(/[-A-Za-z0-9_][-A-Za-z0-9_.]*)*/?$"
                         type: string
                       tokenSecretRef:
-                        description: Secret whose entry vaultToken is a token of Vault. The operator does not renew it.
+                        description: Secret whose entry vaultToken is a token of Vault. The operator renews it if it is renewable.
                         properties:
                           name:
                             description: Name of the resource. It is in the same namespace.
@@ -1606,7 +1606,7 @@ spec:
                         pattern: "^[-A-Za-z0-9_][-A-Za-z0-9_.]*(/[-A-Za-z0-9_][-A-Za-z0-9_.]*)*/?$"
                         type: string
                       tokenSecretRef:
-                        description: Secret whose entry vaultToken is a token of Vault. The operator does not renew it.
+                        description: Secret whose entry vaultToken is a token of Vault. The operator renews it if it is renewable.
                         properties:
                           name:
                             description: Name of the resource. It is in the same namespace.

@@ -45,7 +45,8 @@ public record VaultTransit(
                 "Secret whose entry ca.crt has the CA certificates of Vault. If omitted, public authorities are trusted.")
         Reference caSecretRef,
 
-        @JsonPropertyDescription("Secret whose entry vaultToken is a token of Vault. The operator does not renew it.")
+        @JsonPropertyDescription(
+                "Secret whose entry vaultToken is a token of Vault. The operator renews it if it is renewable.")
         Reference tokenSecretRef,
 
         @JsonPropertyDescription("Signs in with Vault's Kubernetes auth method.")

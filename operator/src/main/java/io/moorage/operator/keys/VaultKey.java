@@ -28,9 +28,12 @@ import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A key of <a href="https://developer.hashicorp.com/vault/api-docs/secret/transit">Vault's transit engine</a>. For one thread at a time. */
 final class VaultKey implements WrappingKey {
+    private static final Logger LOG = LoggerFactory.getLogger(VaultKey.class);
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Limits LIMITS =
             new Limits(Duration.ofSeconds(5), Duration.ofSeconds(5), Duration.ofSeconds(15), 0, 16 << 10);
@@ -38,6 +41,9 @@ final class VaultKey implements WrappingKey {
             Pattern.compile("message authentication failed|too old|too new|invalid key version");
     private static final Duration MIN_LOGIN_PAUSE = Duration.ofMinutes(1);
     private static final Duration MAX_LOGIN_PAUSE = Duration.ofHours(1);
+    private static final Duration RENEWAL_RETRY = Duration.ofSeconds(10);
+    private static final Duration DENIED_RENEWAL_RETRY = Duration.ofMinutes(5);
+    private static final Duration MAX_RENEWAL_PAUSE = Duration.ofHours(1);
 
     private final VaultTransit spec;
     private final KeySources sources;
@@ -52,6 +58,11 @@ final class VaultKey implements WrappingKey {
     private Instant nextLogin = Instant.MIN;
 
     private Duration loginPause = MIN_LOGIN_PAUSE;
+
+    /** The token of the Secret to which {@link #nextRenewal} applies. */
+    private String renewedToken = "";
+
+    private Instant nextRenewal = Instant.MIN;
 
     private String trustedPem = "";
 
@@ -104,8 +115,47 @@ final class VaultKey implements WrappingKey {
             throw failure(Cause.UNKNOWN, "add the address to spec.vaultAddresses of the StorageCluster");
         }
         String path = spec.mount() + "/" + operation + "/" + spec.key();
-        Reply reply = spec.kubernetesAuth() == null ? post(path, body, token()) : postSignedIn(path, body);
+        Reply reply = spec.kubernetesAuth() == null ? postRenewing(path, body) : postSignedIn(path, body);
         return check(operation, reply).path("data");
+    }
+
+    /** Posts with the token of the Secret, and keeps that token alive. A token of the Kubernetes auth method is replaced instead. */
+    private Reply postRenewing(String path, Map<String, String> body) throws UnusableKeyException {
+        String given = token();
+        Reply reply = post(path, body, given);
+        Instant now = clock.instant();
+        if (!given.equals(renewedToken) || !now.isBefore(nextRenewal)) {
+            renewedToken = given;
+            nextRenewal = now.plus(renew(given));
+        }
+        return reply;
+    }
+
+    /** Returns the pause until the next renewal: a third of the new lease, and at most 1 h. A failure leaves the key usable. */
+    private Duration renew(String given) {
+        Duration pauseAfterFailure = RENEWAL_RETRY;
+        try {
+            Reply reply = post("auth/token/renew-self", Map.of(), given);
+            if (reply.status == HttpURLConnection.HTTP_BAD_REQUEST) {
+                // The token is not renewable, or never expires.
+                return MAX_RENEWAL_PAUSE;
+            }
+            if (reply.status == HttpURLConnection.HTTP_FORBIDDEN) {
+                pauseAfterFailure = DENIED_RENEWAL_RETRY;
+            }
+            long seconds = check("auth/token/renew-self", reply)
+                    .at("/auth/lease_duration")
+                    .asLong();
+            return seconds > 0
+                    ? Comparators.min(Duration.ofSeconds(seconds / 3), MAX_RENEWAL_PAUSE)
+                    : MAX_RENEWAL_PAUSE;
+        } catch (UnusableKeyException e) {
+            LOG.warn(
+                    "cannot renew the token in Secret {}: {}",
+                    spec.tokenSecretRef().name(),
+                    e.getMessage());
+            return pauseAfterFailure;
+        }
     }
 
     /**

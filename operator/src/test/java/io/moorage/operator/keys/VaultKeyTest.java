@@ -36,7 +36,8 @@ class VaultKeyTest {
     void tellsRotatedDeletedAndUnreachableKeysApart() throws Exception {
         Process server = start(
                 "server -dev -dev-tls -dev-no-store-token -dev-root-token-id=root -dev-tls-cert-dir=. -dev-listen-address="
-                        + address);
+                        + address,
+                ProcessBuilder.Redirect.DISCARD);
         try (TestKubernetes kubernetes = new TestKubernetes()) {
             await().atMost(Duration.ofMinutes(1)).untilAsserted(() -> vault("secrets enable transit"));
             vault("write -f transit/keys/k");
@@ -67,6 +68,19 @@ class VaultKeyTest {
                             .wrap(data))
                     .hasMessageContaining("spec.vaultAddresses");
 
+            vault("token create -id=periodic -period=1h");
+            assertThat(vault("token lookup periodic")).doesNotContain("last_renewal");
+            kubernetes
+                    .client()
+                    .secrets()
+                    .inNamespace(kubernetes.namespace())
+                    .withName("vault")
+                    .edit(stored -> stored.edit()
+                            .addToData("vaultToken", base64.encodeToString("periodic".getBytes(UTF_8)))
+                            .build());
+            key.unwrap(first);
+            assertThat(vault("token lookup periodic")).contains("last_renewal");
+
             vault("write -f transit/keys/k/rotate");
             assertThat(key.unwrap(first).isCurrent()).isFalse();
             ByteString second = key.wrap(data);
@@ -91,15 +105,18 @@ class VaultKeyTest {
                         e -> assertThat(e.is(cause)).as(e.getMessage()).isTrue());
     }
 
-    private void vault(String arguments) throws InterruptedException {
-        assertThat(start(arguments).waitFor()).as(arguments).isZero();
+    private String vault(String arguments) throws InterruptedException, IOException {
+        Process command = start(arguments, ProcessBuilder.Redirect.PIPE);
+        String output = new String(command.getInputStream().readAllBytes(), UTF_8);
+        assertThat(command.waitFor()).as(output).isZero();
+        return output;
     }
 
-    private Process start(String arguments) {
+    private Process start(String arguments, ProcessBuilder.Redirect output) {
         ProcessBuilder builder = new ProcessBuilder(("vault " + arguments).split(" "))
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD);
+                .redirectOutput(output);
         builder.environment()
                 .putAll(Map.of(
                         "VAULT_ADDR", "https://" + address, "VAULT_TOKEN", "root", "VAULT_CACERT", "vault-ca.pem"));

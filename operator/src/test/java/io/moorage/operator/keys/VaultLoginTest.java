@@ -44,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 class VaultLoginTest {
     private static final ByteString WRAPPED = ByteString.copyFromUtf8("vault:v1:abc");
     private static final Duration LEASE = Duration.ofDays(32);
+    private static final Duration PERIOD = Duration.ofHours(1);
     private static final Set<String> TRANSIT = Set.of("encrypt", "decrypt", "rewrap");
 
     private final DataKey data = DataKey.random();
@@ -51,6 +52,7 @@ class VaultLoginTest {
     private final KubernetesMockServer kubernetes = new KubernetesMockServer(false);
     private final Map<String, Instant> leases = new ConcurrentHashMap<>();
     private final AtomicInteger logins = new AtomicInteger();
+    private final AtomicInteger renewals = new AtomicInteger();
 
     /** What tokens may do. */
     private final Set<String> policy = ConcurrentHashMap.newKeySet();
@@ -97,6 +99,7 @@ class VaultLoginTest {
     void reset() {
         leases.clear();
         logins.set(0);
+        policy.clear();
         policy.addAll(TRANSIT);
         policy.add("revoke-self");
     }
@@ -164,6 +167,18 @@ class VaultLoginTest {
         assertThat(logins.get()).isEqualTo(4);
     }
 
+    @Test
+    void aTokenOfASecretOutlivesItsLeaseAndARefusedRenewal() throws Exception {
+        leases.put("static", now.plus(PERIOD));
+        WrappingKey key = open(new VaultTransit(address(), "admin", null, "k", secret, secret, null));
+        for (int i = 0; i < 12; i++) {
+            assertThat(key.wrap(data)).isEqualTo(WRAPPED);
+            policy.add("renew-self");
+            now = now.plus(PERIOD.dividedBy(6));
+        }
+        assertThat(renewals).hasValue(6);
+    }
+
     private void failRepeatedly(WrappingKey key, int times, Duration interval) {
         for (int i = 0; i < times; i++) {
             assertThatThrownBy(() -> key.unwrap(WRAPPED))
@@ -202,6 +217,10 @@ class VaultLoginTest {
                     exchange,
                     200,
                     "{'auth':{'client_token':'" + issued + "','lease_duration':" + LEASE.toSeconds() + "}}");
+        } else if (operation.equals("renew-self")) {
+            renewals.incrementAndGet();
+            leases.put(token, now.plus(PERIOD));
+            reply(exchange, 200, "{'auth':{'lease_duration':" + PERIOD.toSeconds() + "}}");
         } else if (operation.equals("revoke-self")) {
             leases.remove(token);
             reply(exchange, 204, "");
