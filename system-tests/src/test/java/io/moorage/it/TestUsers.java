@@ -83,6 +83,7 @@ public final class TestUsers implements Users {
         User user = byName(name)
                 .orElseThrow(
                         () -> new MoorageException(ErrorCode.ERROR_CODE_NOT_FOUND, "there is no user '" + name + "'"));
+        change.check().accept(user);
         return keys.compute(user.accessKeyId(), (id, key) -> new AccessKey(id, key.secret(), change.applyTo(user)))
                 .user();
     }

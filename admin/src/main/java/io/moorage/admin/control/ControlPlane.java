@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Consumer;
 
 /**
  * Manages which volumes exist and which storage nodes take part. The data path needs only {@link #resolve}.
@@ -210,8 +211,9 @@ public interface ControlPlane extends AutoCloseable {
      * Changes quotas, consistency, labels, change feed and history window.
      *
      * @param wait how long to wait until the change is in effect
+     * @param check sees the state that the update replaces, and throws to prevent the update
      */
-    VolumeChange updateVolume(String name, VolumeUpdate update, Duration wait);
+    VolumeChange updateVolume(String name, VolumeUpdate update, Duration wait, Optional<Consumer<ManagedVolume>> check);
 
     /** Deleted volumes whose data the storage nodes still have. */
     List<ManagedVolume> deletedVolumes();

@@ -3,6 +3,7 @@ package io.moorage.api.cluster;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.http.InternalRequest;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Decision;
 import io.moorage.api.security.Authorizer.Permission;
@@ -85,7 +86,9 @@ public final class UsersApi {
                         .map(subjects ->
                                 subjects.stream().map(UsersApi::subject).toList()),
                 Optional.ofNullable(body.suspended()),
-                RateLimitsBody.update(body.rateLimits()));
+                RateLimitsBody.update(body.rateLimits()),
+                user -> InternalRequest.conditionOf(exchange, UserInfo.class)
+                        .ifPresent(check -> check.accept(json(user))));
         exchange.json(200, json(users.update(exchange.pathParam("user"), change)));
     }
 

@@ -12,6 +12,7 @@ import io.moorage.admin.control.ManagedVolume;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.history.StateSelector;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.http.InternalRequest;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.Authorizer.Scope;
@@ -229,7 +230,12 @@ public final class VolumesApi {
             // The cluster role Operator is not enough, because these can discard data.
             exchange.authorizer().check(Permission.MANAGE, Scope.below(name, ""));
         }
-        VolumeChange change = plane.updateVolume(name, settings(exchange, body), waitTime(exchange));
+        VolumeChange change = plane.updateVolume(
+                name,
+                settings(exchange, body),
+                waitTime(exchange),
+                InternalRequest.conditionOf(exchange, VolumeInfo.class)
+                        .map(check -> volume -> check.accept(VolumeJson.of(volume))));
         if (change.complete()) {
             exchange.json(200, VolumeJson.of(change.volume()));
         } else {

@@ -2,6 +2,8 @@ package io.moorage.api.http;
 
 import io.javalin.http.Context;
 import io.moorage.api.security.Principal;
+import io.moorage.client.MoorageException;
+import io.moorage.protocol.v1.ErrorCode;
 import jakarta.servlet.ReadListener;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.ServletInputStream;
@@ -18,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +41,7 @@ public final class InternalRequest extends HttpServletRequestWrapper {
     private static final String CAPTURED = "io.moorage.captured";
     private static final String FORWARDER = "io.moorage.forwarder";
     private static final String EDIT = "io.moorage.edit";
+    private static final String CONDITION = "io.moorage.condition.";
     private static final String RATE_LIMITED = "io.moorage.rate-limited";
     private static final List<String> CLIENT_HEADERS =
             List.of("Forwarded", "X-Forwarded-For", "X-Forwarded-Proto", "User-Agent", "Referer");
@@ -88,6 +93,30 @@ public final class InternalRequest extends HttpServletRequestWrapper {
     /** Whether a request is marked by {@link #asEdit}. */
     public static boolean isEdit(HttpExchange exchange) {
         return exchange.context().req().getAttribute(EDIT) != null;
+    }
+
+    /**
+     * Makes a write conditional where the API has no header for that. The handler tests the stored state within its compare-and-set, and
+     * answers 412 if the condition is false.
+     *
+     * @param type of the state, as the handler passes it to {@link #conditionOf}
+     */
+    public <T> InternalRequest onlyIf(Class<T> type, Predicate<T> condition) {
+        attributes.put(CONDITION + type.getName(), condition);
+        return this;
+    }
+
+    /** Returns a check that throws PRECONDITION_FAILED for a state that {@link #onlyIf} excludes; empty if there is no condition. */
+    @SuppressWarnings("unchecked") // The name of the attribute includes the type.
+    public static <T> Optional<Consumer<T>> conditionOf(HttpExchange exchange, Class<T> type) {
+        return Optional.ofNullable((Predicate<T>) exchange.context().req().getAttribute(CONDITION + type.getName()))
+                .map(condition -> state -> {
+                    if (!condition.test(state)) {
+                        throw new MoorageException(
+                                ErrorCode.ERROR_CODE_PRECONDITION_FAILED,
+                                "another request has changed this meanwhile; read it again");
+                    }
+                });
     }
 
     static void markRateLimited(Context context) {

@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -188,8 +189,9 @@ public final class KubernetesControlPlane implements ControlPlane {
     }
 
     @Override
-    public VolumeChange updateVolume(String name, VolumeUpdate update, Duration wait) {
-        return volumes.update(name, update, wait);
+    public VolumeChange updateVolume(
+            String name, VolumeUpdate update, Duration wait, Optional<Consumer<ManagedVolume>> check) {
+        return volumes.update(name, update, wait, check);
     }
 
     @Override

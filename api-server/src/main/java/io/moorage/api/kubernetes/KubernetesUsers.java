@@ -398,7 +398,10 @@ public final class KubernetesUsers implements Users, AutoCloseable {
 
     @Override
     public User update(String name, UserChange change) {
-        User changed = patch(name, user -> UserSpecs.patch(user, change));
+        User changed = patch(name, user -> {
+            change.check().accept(user(user));
+            return UserSpecs.patch(user, change);
+        });
         // Lets the next request to this server see the change. Other servers follow within MAX_AGE.
         long end = System.nanoTime() + MAX_AGE.toNanos();
         while (byName(name)

@@ -37,6 +37,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -391,7 +392,7 @@ final class KubernetesVolumes implements VolumeSettings {
                 : offered.stream().max(Comparator.naturalOrder()).orElse(usual);
     }
 
-    VolumeChange update(String name, VolumeUpdate update, Duration wait) {
+    VolumeChange update(String name, VolumeUpdate update, Duration wait, Optional<Consumer<ManagedVolume>> check) {
         checkCode(update);
         long end = System.nanoTime() + wait.toNanos();
         Volume patched = patcher.patch(
@@ -399,6 +400,7 @@ final class KubernetesVolumes implements VolumeSettings {
                 "patch volume '" + name + "'",
                 volume -> {
                     checkGrowth(require(name, volume), update);
+                    check.ifPresent(condition -> condition.accept(show(volume)));
                     return VolumeResources.patch(volume, update);
                 },
                 () -> VolumeResources.notFound(name));

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** The cluster's users, their access keys and rights. Methods throw {@link MoorageException}. Thread-safe. */
 public interface Users {
@@ -211,16 +212,19 @@ public interface Users {
      */
     default User update(String name, RateLimits.Update limits) {
         return update(
-                name, new UserChange(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), limits));
+                name,
+                new UserChange(
+                        Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), limits, user -> {}));
     }
 
-    /** A change of a user; empty fields stay as they are. */
+    /** A change of a user; empty fields stay as they are. The check sees the state that is replaced, and throws to prevent the change. */
     record UserChange(
             Optional<ClusterRole> clusterRole,
             Optional<List<AccessGrant>> grants,
             Optional<List<Subject>> subjects,
             Optional<Boolean> suspended,
-            RateLimits.Update rateLimits) {
+            RateLimits.Update rateLimits,
+            Consumer<User> check) {
         public User applyTo(User user) {
             return new User(
                     user.name(),

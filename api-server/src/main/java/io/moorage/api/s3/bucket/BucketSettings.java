@@ -39,6 +39,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * Configuration sub-resources of buckets. Each is a field of the volume's spec, which administrators see in Kubernetes, and
@@ -113,6 +114,7 @@ public final class BucketSettings {
     public Handler delete(Setting setting) {
         return (exchange, bucket) -> {
             change(
+                    exchange,
                     bucket,
                     setting == Setting.LIFECYCLE && InternalRequest.isEdit(exchange.http())
                             ? spec -> spec.lifecycle(LifecycleEdits.withoutNamedRule(exchange, spec.lifecycle()))
@@ -148,12 +150,23 @@ public final class BucketSettings {
         };
     }
 
-    private void change(Bucket bucket, Consumer<VolumeSpecBuilder> change) {
-        change(bucket, change, Effect.ON_API_SERVERS);
+    private void change(S3Exchange exchange, Bucket bucket, Consumer<VolumeSpecBuilder> change) {
+        change(exchange, bucket, change, Effect.ON_API_SERVERS);
     }
 
-    private void change(Bucket bucket, Consumer<VolumeSpecBuilder> change, Effect effect) {
-        volumes.update(bucket.name(), spec -> changed(spec, change), effect);
+    private void change(S3Exchange exchange, Bucket bucket, Consumer<VolumeSpecBuilder> change, Effect effect) {
+        update(exchange, bucket, spec -> changed(spec, change), effect);
+    }
+
+    private void update(S3Exchange exchange, Bucket bucket, UnaryOperator<VolumeSpec> change, Effect effect) {
+        volumes.update(
+                bucket.name(),
+                spec -> {
+                    InternalRequest.conditionOf(exchange.http(), VolumeSpec.class)
+                            .ifPresent(check -> check.accept(spec));
+                    return change.apply(spec);
+                },
+                effect);
     }
 
     private static VolumeSpec changed(VolumeSpec spec, Consumer<VolumeSpecBuilder> change) {
@@ -186,8 +199,9 @@ public final class BucketSettings {
                         "Versioning makes mounts read-only, and " + MountErrors.describeHolder(holder));
             });
         }
-        volumes.update(
-                bucket.name(),
+        update(
+                exchange,
+                bucket,
                 spec -> {
                     if (!enabled
                             && spec.objectLock() != null
@@ -207,13 +221,13 @@ public final class BucketSettings {
 
     public void putTagging(S3Exchange exchange, Bucket bucket) throws IOException {
         Tags tags = Tags.read(body(exchange), Tags.MAX_OF_BUCKET);
-        change(bucket, changeS3(s3 -> s3.tags(tags.tags())));
+        change(exchange, bucket, changeS3(s3 -> s3.tags(tags.tags())));
         exchange.respond(204);
     }
 
     public void putCors(S3Exchange exchange, Bucket bucket) throws IOException {
         CorsConfiguration cors = CorsConfiguration.read(body(exchange));
-        change(bucket, spec -> spec.cors(cors.rules()));
+        change(exchange, bucket, spec -> spec.cors(cors.rules()));
         exchange.respond(200);
     }
 
@@ -222,7 +236,10 @@ public final class BucketSettings {
                 exchange.header(LifecycleConfiguration.MINIMUM_SIZE).orElse(LifecycleEvaluation.MINIMUM_FOR_ALL);
         LifecycleConfiguration lifecycle =
                 LifecycleDocument.read(body(exchange)).withMinimumSize(minimum);
-        change(bucket, spec -> spec.lifecycle(LifecycleEdits.afterPut(exchange, spec.lifecycle(), lifecycle.rules())));
+        change(
+                exchange,
+                bucket,
+                spec -> spec.lifecycle(LifecycleEdits.afterPut(exchange, spec.lifecycle(), lifecycle.rules())));
         exchange.setHeader(LifecycleConfiguration.MINIMUM_SIZE, minimum).respond(200);
     }
 
@@ -235,13 +252,13 @@ public final class BucketSettings {
 
     public void putWebsite(S3Exchange exchange, Bucket bucket) throws IOException {
         BucketWebsite website = WebsiteDocument.read(body(exchange));
-        change(bucket, changeS3(s3 -> s3.website(website)));
+        change(exchange, bucket, changeS3(s3 -> s3.website(website)));
         exchange.respond(200);
     }
 
     public void putPublicAccessBlock(S3Exchange exchange, Bucket bucket) throws IOException {
         PublicAccessBlock block = BucketDocuments.publicAccessBlock(body(exchange));
-        change(bucket, changeS3(s3 -> s3.publicAccessBlock(block)));
+        change(exchange, bucket, changeS3(s3 -> s3.publicAccessBlock(block)));
         exchange.respond(200);
     }
 
@@ -253,8 +270,9 @@ public final class BucketSettings {
 
     public void putObjectLock(S3Exchange exchange, Bucket bucket) throws IOException {
         ObjectLocking lock = ObjectLockConfiguration.read(body(exchange));
-        volumes.update(
-                bucket.name(),
+        update(
+                exchange,
+                bucket,
                 spec -> {
                     if (spec.versioning() != Versioning.ENABLED) {
                         throw new S3Exception(
@@ -271,7 +289,7 @@ public final class BucketSettings {
         DefaultEncryption setting = BucketDocuments.encryption(body(exchange));
         encryption.checkKey(
                 new BucketDefault(setting, bucket.defaultEncryption().isVolumeEncrypted()));
-        change(bucket, changeS3(s3 -> s3.encryption(setting)), Effect.ON_STORAGE_NODES);
+        change(exchange, bucket, changeS3(s3 -> s3.encryption(setting)), Effect.ON_STORAGE_NODES);
         exchange.respond(200);
     }
 
@@ -291,7 +309,7 @@ public final class BucketSettings {
             throw new S3Exception(S3ErrorCode.ACCESS_DENIED, e.getMessage());
         }
         ReplicateTo target = ReplicationDocument.read(body(exchange));
-        change(bucket, spec -> {
+        change(exchange, bucket, spec -> {
             // S3's document lacks the other fields.
             ReplicateTo former = Objects.requireNonNullElse(spec.replicateTo(), target);
             spec.replicateTo(
@@ -302,7 +320,7 @@ public final class BucketSettings {
 
     public void deleteReplication(S3Exchange exchange, Bucket bucket) {
         checkMayUseSites(exchange);
-        change(bucket, spec -> spec.replicateTo(null));
+        change(exchange, bucket, spec -> spec.replicateTo(null));
         exchange.respond(204);
     }
 
@@ -344,12 +362,12 @@ public final class BucketSettings {
                     S3ErrorCode.ACCESS_DENIED,
                     "The policy allows public access, which BlockPublicPolicy of the bucket or of the cluster forbids.");
         }
-        change(bucket, spec -> spec.policy(json));
+        change(exchange, bucket, spec -> spec.policy(json));
         exchange.respond(204);
     }
 
     public void deletePolicy(S3Exchange exchange, Bucket bucket) {
-        change(bucket, spec -> spec.policy(null));
+        change(exchange, bucket, spec -> spec.policy(null));
         exchange.respond(204);
     }
 

@@ -37,7 +37,7 @@ public final class ObjectLockConfiguration {
     }
 
     /** @throws S3Exception MalformedXML, InvalidArgument, InvalidRetentionPeriod */
-    static ObjectLocking read(InputStream body) throws IOException {
+    public static ObjectLocking read(InputStream body) throws IOException {
         return XmlReader.read(body, "ObjectLockConfiguration", xml -> {
             String[] enabled = {""};
             DefaultRetention[] retention = {null};

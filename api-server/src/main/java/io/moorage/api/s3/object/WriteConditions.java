@@ -1,27 +1,41 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.api.http.InternalRequest;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.bucket.ObjectKeys;
 import io.moorage.api.s3.http.Headers;
 import io.moorage.api.s3.http.ReadConditions.EntityTags;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
+import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VersionedStore;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Precondition;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * If-Match and If-None-Match of a write (Amazon S3 user guide, "Conditional writes"). The store decides conditions when
  * it applies a write, but does not know ETags. An ETag is therefore compared here, and the command makes the store write only
  * if the version that had the ETag is still current.
+ *
+ * @param check a further condition of the console, which is tested together with the ETag
  */
-public record WriteConditions(Optional<EntityTags> ifMatch, Optional<EntityTags> ifNoneMatch) {
+public record WriteConditions(
+        Optional<EntityTags> ifMatch, Optional<EntityTags> ifNoneMatch, Optional<Consumer<Entry>> check) {
     public static WriteConditions of(Headers headers) {
         return new WriteConditions(
                 headers.first("If-Match").map(EntityTags::parse),
-                headers.first("If-None-Match").map(EntityTags::parse));
+                headers.first("If-None-Match").map(EntityTags::parse),
+                Optional.empty());
+    }
+
+    static WriteConditions of(S3Exchange exchange) {
+        WriteConditions sent = of(exchange.headers());
+        return new WriteConditions(
+                sent.ifMatch, sent.ifNoneMatch, InternalRequest.conditionOf(exchange.http(), Entry.class));
     }
 
     boolean isEmpty() {
@@ -52,6 +66,7 @@ public record WriteConditions(Optional<EntityTags> ifMatch, Optional<EntityTags>
         if (current.isEmpty()) {
             return precondition.setMustNotExist(true).build();
         }
+        check.ifPresent(condition -> condition.accept(current.get().entry()));
         String etag = current.get().etag();
         if (ifMatch.filter(tags -> !tags.contains(etag)).isPresent()) {
             throw new S3Exception(S3ErrorCode.PRECONDITION_FAILED).with("Condition", "If-Match");

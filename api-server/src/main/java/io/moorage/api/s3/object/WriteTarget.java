@@ -30,7 +30,7 @@ public record WriteTarget(Bucket bucket, String entryKey, WriteConditions condit
      */
     public static WriteTarget of(S3Exchange exchange, Bucket bucket, boolean needsFile) {
         String key = exchange.key();
-        WriteConditions conditions = WriteConditions.of(exchange.headers());
+        WriteConditions conditions = WriteConditions.of(exchange);
         Precondition precondition = conditions.precondition(bucket, key);
         String present = ObjectKeys.entryKey(bucket, key, VersionedStore.newest());
         if (!needsFile || !present.endsWith("/")) {

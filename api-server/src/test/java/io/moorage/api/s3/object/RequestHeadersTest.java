@@ -39,7 +39,8 @@ class RequestHeadersTest {
         assertThat(WriteConditions.of(Headers.of("If-Match", "\"abc\", d", "If-None-Match", "e")))
                 .isEqualTo(new WriteConditions(
                         Optional.of(new EntityTags(false, List.of("abc", "d"))),
-                        Optional.of(new EntityTags(false, List.of("e")))));
+                        Optional.of(new EntityTags(false, List.of("e"))),
+                        Optional.empty()));
     }
 
     @Example
