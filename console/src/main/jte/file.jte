@@ -56,7 +56,7 @@
                   <td>
                     <div class="actions">
                       @if(!version.isDeletion())
-                        @if(writes && !version.isLatest())<button type="button" hx-post="${file.href("file-version", "version", version.id())}">Restore</button>@endif
+                        @if(writes && !version.isLatest())<button type="button" hx-post="${file.href("file-version", "version", version.id(), "shown", facts == null ? "deleted" : facts.version())}">Restore</button>@endif
                         <a class="button" href="${file.href("download", "version", version.id())}" download="${file.name()}">Download</a>
                       @endif
                     </div>
@@ -86,7 +86,7 @@
           @if(writes)<footer><button>Save metadata</button></footer>@endif
         </form>
         @if(page.tags() != null && (writes || !page.tags().isEmpty()))
-          <form class="card" hx-post="${file.href("file-tags")}" method="post" autocomplete="off">
+          <form class="card" hx-post="${file.href("file-tags", "shown", facts.stateWith(page.tags()))}" method="post" autocomplete="off">
             <h2>Tags</h2>
             @template.parts.pairs(page.tags(), "tag", writes)
             @if(writes)<footer><button>Save tags</button></footer>@endif
@@ -100,6 +100,6 @@
       <p>Anyone with the link can download this file until it expires, or until you lose your access.</p>
       <label>Expires after<select name="seconds"><option value="3600">1 hour</option><option value="86400" selected>1 day</option><option value="604800">7 days</option></select></label>
     `)
-    @if(writes)@template.parts.changeDialogs(file, page.volume())@endif
+    @if(writes)@template.parts.changeDialogs(file, page.volume(), facts.version())@endif
   @endif
 `)

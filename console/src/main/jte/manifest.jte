@@ -4,7 +4,7 @@
 @param Visit visit
 @param VolumePage.Editor page
 @template.layouts.volumeTab(visit, page.volume(), "manifest", content = @`
-  <form class="card" hx-post="${Href.to("manifest", "volume", page.volume().name(), "generation", Long.toString(page.generation()))}" method="post">
+  <form class="card" hx-post="${Href.to("manifest", "volume", page.volume().name(), "generation", Long.toString(page.generation()))}" method="post" autocomplete="off">
     <label>Spec of the Volume
       <small>Every setting, as Kubernetes has it. <code>kubectl explain volume.spec</code> describes the fields.</small>
       <textarea name="text" rows="22" spellcheck="false" required>${page.text()}</textarea>

@@ -3,6 +3,7 @@
 @import io.moorage.api.volumes.RuleTexts
 @import io.moorage.console.volumes.RulesPage
 @import io.moorage.console.web.Href
+@import io.moorage.console.web.ShownState
 @import io.moorage.console.web.Visit
 @import io.moorage.console.web.Words
 @param Visit visit
@@ -21,7 +22,7 @@
     @if(!isLocked)
       !{String verb = isVersioned ? "Suspend" : "Enable";}
       @template.parts.opener("versioning", verb + " versioning", "copy")
-      @template.parts.dialog(id = "versioning", title = verb + " versioning", action = Href.to("versioning", "volume", name, "status", isVersioned ? "Suspended" : "Enabled"), submit = verb, content = @`
+      @template.parts.dialog(id = "versioning", title = verb + " versioning", action = Href.to("versioning", "volume", name, "status", isVersioned ? "Suspended" : "Enabled", "shown", ShownState.of(volume.versioning())), submit = verb, content = @`
         @if(isVersioned)
           <p>The versions that were written while versioning was enabled remain. Any other content is no longer kept as a version when it is replaced or deleted.</p>
         @else
@@ -42,7 +43,7 @@
         <div class="finding">
           <div>${text}</div>
           <button type="button" data-open="remove-${i}" aria-label="Remove ${Words.name(rule.id())}">Remove</button>
-          @template.parts.dialog(id = "remove-" + i, title = "Remove this rule", action = Href.to("expiry-remove", "volume", name, "name", rule.id()), submit = "Remove", kind = "destroy", content = @`<p class="name">${text}</p>`)
+          @template.parts.dialog(id = "remove-" + i, title = "Remove this rule", action = Href.to("expiry-remove", "volume", name, "name", rule.id(), "shown", RulesPage.stateOf(rule)), submit = "Remove", kind = "destroy", content = @`<p class="name">${text}</p>`)
         </div>
       @else
         <p class="muted">No lifecycle rule deletes files of this volume.</p>

@@ -1,3 +1,4 @@
+@import io.moorage.console.volumes.VolumeFacts
 @import io.moorage.console.volumes.VolumePage
 @import io.moorage.console.volumes.VolumeSetting
 @import io.moorage.console.web.Href
@@ -28,7 +29,7 @@
       <section class="card finding">
         <div><h2>Encryption is ${volume.encryption() == null ? "off" : "on"}</h2><p class="muted">A stolen disk reveals no names or contents of an encrypted volume. Its key is in a Secret.</p></div>
         @template.parts.opener("encrypt", label = volume.encryption() == null ? "Encrypt" : "Change the key", icon = "lock")
-        @template.parts.dialog(id = "encrypt", title = "Encrypt with a key", action = Href.to("encryption", "volume", volume.name()), submit = "Use this key", content = @`
+        @template.parts.dialog(id = "encrypt", title = "Encrypt with a key", action = Href.to("encryption", "volume", volume.name(), "shown", VolumeFacts.keyState(volume)), submit = "Use this key", content = @`
           <p>The volume stays in use meanwhile. Without the key its data is lost, so keep a copy outside of the cluster.</p>
           <label>Secret<input name="keySecret" required spellcheck="false"><small>In the cluster's namespace, with 32 random bytes in the entry masterKey.</small></label>
         `)

@@ -108,6 +108,6 @@
       <p><bdi class="name code">${Words.name(address.withState("").text())}</bdi> becomes what it was at <strong>@template.parts.state(address)</strong>, in one step. Files that were added since are removed.</p>
       <p>A snapshot keeps the present state, so you can undo this.</p>
     `)
-    @if(isDeletable)@template.parts.deleteDialog("delete", "snapshot", address.state(), address.href("snapshot-delete"), "Files that only this snapshot has are lost.")@endif
+    @if(isDeletable)@template.parts.deleteDialog("delete", "snapshot", address.state(), address.href("snapshot-delete", "shown", TimePage.stateOf(page.snapshots(), address.state())), "Files that only this snapshot has are lost.")@endif
   @endif
 `)

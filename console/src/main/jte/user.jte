@@ -15,7 +15,7 @@
   </div>
   @template.parts.userNotes(page.isManaged(), page.volumes())
   <div class="split">
-    <form class="card" hx-post="${Href.to("user", "user", user.name())}" method="post" autocomplete="off">
+    <form class="card" hx-post="${Href.to("user", "user", user.name(), "shown", UsersPage.stateOf(user))}" method="post" autocomplete="off">
       <h2>Rights</h2>
       @template.parts.rights(user.clusterRole(), user.grants())
       <fieldset class="rows">
@@ -45,9 +45,9 @@
       <footer>@template.parts.opener("rotate", "Replace the key", "key")</footer>
     </section>
   </div>
-  @template.parts.dialog(id = "rotate", title = "Replace the access key", action = Href.to("user-key", "user", user.name()), submit = page.isManaged() ? "Replace" : "Show the command", content = @`
+  @template.parts.dialog(id = "rotate", title = "Replace the access key", action = Href.to("user-key", "user", user.name(), "shown", UsersPage.stateOf(user)), submit = page.isManaged() ? "Replace" : "Show the command", content = @`
     <p>The former key works for the user's grace period, by default 24 hours. Logins and shared links that were made with it end then.</p>
     <label class="switch"><input type="checkbox" name="revoke"><span>End the former key now<small>For a key or a login in the wrong hands. Programs that use the key are refused until they have the new one.</small></span></label>
   `)
-  @template.parts.deleteDialog("delete", "user", user.name(), Href.to("user-delete", "user", user.name()), "Its key, its logins and its shared links stop working within seconds. Its files stay.")
+  @template.parts.deleteDialog("delete", "user", user.name(), Href.to("user-delete", "user", user.name(), "shown", UsersPage.stateOf(user)), "Its key, its logins and its shared links stop working within seconds. Its files stay.")
 `)

@@ -1,3 +1,4 @@
+@import io.moorage.console.volumes.VolumeFacts
 @import io.moorage.console.volumes.VolumePage
 @import io.moorage.console.web.Href
 @import io.moorage.console.web.Visit
@@ -121,7 +122,7 @@
       <section class="card finding">
         <div><h2>Delete this volume</h2><p class="muted">${fate}</p></div>
         <button type="button" id="open-delete" class="danger" data-open="delete">@template.parts.icon("trash")Delete volume</button>
-        @template.parts.deleteDialog("delete", "volume", volume.name(), Href.to("volume-delete", "volume", volume.name()), "Clients lose access at once. " + fate + " Its policy and its S3 settings do not come back.")
+        @template.parts.deleteDialog("delete", "volume", volume.name(), Href.to("volume-delete", "volume", volume.name(), "shown", VolumeFacts.identity(volume)), "Clients lose access at once. " + fate + " Its policy and its S3 settings do not come back.")
       </section>
     @endif
   </div>

@@ -18,7 +18,7 @@
   <link rel="icon" href="${Assets.url("logo.svg")}">
   <link rel="stylesheet" href="${Assets.url("uplot.css")}">
   <link rel="stylesheet" href="${Assets.url("console.css")}">
-  @for(String script : List.of("htmx.js", "uplot.js", "console.js", "plots.js", "selection.js", "uploads.js"))
+  @for(String script : List.of("htmx.js", "uplot.js", "drafts.js", "console.js", "plots.js", "selection.js", "uploads.js"))
     <script defer nonce="${visit.nonce()}" src="${Assets.url(script)}"></script>
   @endfor
 </head>

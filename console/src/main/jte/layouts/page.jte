@@ -28,9 +28,9 @@
       @if(visit.lacksAdministration())
         <p class="note">This port serves only data. The console on the administration port has the rest.</p>
       @endif
-      <div class="account">
+      <div class="account" data-user="${visit.principal().name()}">
         <span title="${visit.principal().credential()}"><strong>${visit.principal().name()}</strong><small>${BuildVersion.CURRENT}</small></span>
-        <button type="button" class="quiet" hx-post="sign-out" aria-label="Sign out" title="Sign out">@template.parts.icon("exit")</button>
+        <button type="button" id="sign-out" class="quiet" hx-post="sign-out" aria-label="Sign out" title="Sign out">@template.parts.icon("exit")</button>
       </div>
     </header>
     <main id="main">

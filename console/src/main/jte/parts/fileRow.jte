@@ -6,7 +6,7 @@
 @param FilesPage.FileRow row
 @param String restore
 !{boolean isFolder = row.address().isDirectory();}
-!{boolean isRestorable = row.isDeleted() && !isFolder && !restore.isEmpty();}
+!{boolean isRestorable = row.isDeleted() && !restore.isEmpty();}
 !{String name = Words.name(row.label());}
 <tr>
   @if(!page.isGrantsOnly())

@@ -14,6 +14,7 @@ import io.moorage.console.web.FormFields;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.Hashes;
+import io.moorage.protocol.PercentCoding;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -103,15 +104,25 @@ public final class Dispatcher implements ConsoleHost.Pages {
         String header = visit.exchange().header("X-CSRF-Token");
         String sent = header.isEmpty() ? visit.param("csrf") : header;
         if (!MessageDigest.isEqual(Hashes.sha256(visit.csrfToken()), Hashes.sha256(sent))) {
-            throw new Problem(403, "forbidden", "this page belongs to another login; reload it");
+            // Lets a page continue after its user has signed in again. Like the token in each page, only this origin
+            // can read it.
+            visit.exchange()
+                    .context()
+                    .header("X-CSRF-Token", visit.csrfToken())
+                    .header(
+                            "X-Moorage-User",
+                            PercentCoding.encode(visit.principal().name()));
+            throw new Problem(
+                    403, "forbidden", "this page belongs to another login; copy what you typed, and reload the page");
         }
     }
 
     private static void askToSignIn(Visit visit, String next) {
-        visit.redirect(Href.to("sign-in", "next", next));
+        // A script gets no redirect, because its page may have unsaved work.
         if (visit.isByScript()) {
             throw new Problem(401, "unauthenticated", "the login has ended; sign in again");
         }
+        visit.redirect(Href.to("sign-in", "next", next));
     }
 
     private static void fail(Visit visit, Problem problem) {

@@ -90,8 +90,27 @@ class ConsoleSelectionTest {
                     .contains("entry folder deleted")
                     .doesNotContain("<b>");
             assertThat(scene.post("selection-restore", selectAll(scene, "path=d/&deleted=true"), 200))
-                    .contains("Restored 7 files.");
-            assertThat(download(scene, selectAll(scene, "path=d/")).values()).containsExactlyInAnyOrder(keys);
+                    .contains("Restored 9 files.");
+            assertThat(download(scene, selectAll(scene, "path=d/")).values())
+                    .hasSize(9)
+                    .contains(keys);
+        }
+    }
+
+    @Test
+    void aDeletedFolderIsRestoredWithItsEmptyFoldersAndWithoutItsNeighbours() throws Exception {
+        try (ConsoleScene scene = new ConsoleScene("ticked-folder", "", Access.READ_WRITE)) {
+            scene.enableVersioning();
+            scene.post("folder-create", "name=d", 200);
+            scene.post("folder-create", "name=d/empty", 200);
+            scene.put("d/a", "d/again", "d/deep/b");
+            List<String> keys = scene.keys();
+            scene.put("d2");
+            scene.post("selection-delete", "item=d/&item=d2&confirm=delete", 200);
+            scene.put("d/again");
+            assertThat(scene.post("selection-restore", "deletedItem=d/", 200)).contains("2 files.", "outcome good");
+            assertThat(scene.keys()).isEqualTo(keys);
+            scene.post("selection-restore", "deletedItem=absent/", 404);
         }
     }
 

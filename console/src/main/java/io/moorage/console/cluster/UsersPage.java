@@ -6,11 +6,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.http.InternalRequest;
 import io.moorage.console.volumes.VolumeFacts;
 import io.moorage.console.volumes.VolumePage;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Outcome;
 import io.moorage.console.web.ShellLine;
+import io.moorage.console.web.ShownState;
 import io.moorage.console.web.Slice;
 import io.moorage.console.web.Visit;
 import io.moorage.crds.Moorage;
@@ -103,7 +105,7 @@ public final class UsersPage {
     }
 
     public static Outcome save(Visit visit) throws IOException {
-        String name = find(visit).name();
+        String name = findUnchanged(visit);
         String role = visit.required("clusterRole");
         List<UserInfo.Grant> grants = grants(visit);
         List<UserInfo.Subject> subjects = visit.fields().rows("subject", "kind").stream()
@@ -129,22 +131,21 @@ public final class UsersPage {
         if (!cluster.managesUsers()) {
             return Outcome.toApply(page(name), NOT_MANAGED, command);
         }
-        visit.api()
-                .send(
-                        "PATCH",
-                        path(name),
-                        new UserInfo.Changes(
-                                role,
-                                grants,
-                                subjects,
-                                suspended,
-                                new RequestRates.Changes(limits.requestsPerSecond(), limits.bytesPerSecond())),
-                        UserInfo.class);
+        InternalRequest request = visit.api()
+                .request("PATCH", path(name))
+                .onlyIf(UserInfo.class, user -> ShownState.matches(visit, stateOf(user)));
+        UserInfo.Changes changes = new UserInfo.Changes(
+                role,
+                grants,
+                subjects,
+                suspended,
+                new RequestRates.Changes(limits.requestsPerSecond(), limits.bytesPerSecond()));
+        ShownState.write("the user", () -> visit.api().send(request, changes, UserInfo.class));
         return Outcome.done(page(name), "User " + name + " is saved.", command);
     }
 
     public static Outcome rotateKey(Visit visit) throws IOException {
-        String name = find(visit).name();
+        String name = findUnchanged(visit);
         ClusterState cluster = cluster(visit);
         boolean revokes = visit.fields().has("revoke");
         String command = kubectl(
@@ -166,7 +167,7 @@ public final class UsersPage {
     }
 
     public static Outcome delete(Visit visit) throws IOException {
-        String name = find(visit).name();
+        String name = findUnchanged(visit);
         visit.confirm(name);
         ClusterState cluster = cluster(visit);
         if (!cluster.managesUsers()) {
@@ -209,6 +210,25 @@ public final class UsersPage {
 
     private static long limit(Visit visit, String field) {
         return visit.param(field).isBlank() ? 0 : HttpExchange.number(field, visit.param(field), 0, Long.MAX_VALUE);
+    }
+
+    /** Returns the {@link ShownState} of the forms for a user. */
+    public static String stateOf(UserInfo user) {
+        return ShownState.of(
+                user.createdAt(),
+                user.accessKeyId(),
+                user.clusterRole(),
+                user.grants(),
+                user.subjects(),
+                user.suspended(),
+                user.rateLimits());
+    }
+
+    /** Returns the name of the user, who must have the state that the form showed. */
+    private static String findUnchanged(Visit visit) throws IOException {
+        UserInfo user = find(visit);
+        ShownState.check(visit, "the user", stateOf(user));
+        return user.name();
     }
 
     private static UserInfo find(Visit visit) throws IOException {

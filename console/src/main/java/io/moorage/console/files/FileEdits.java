@@ -1,6 +1,7 @@
 package io.moorage.console.files;
 
 import io.moorage.api.errors.Problem;
+import io.moorage.api.http.CapturedResponse;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.InternalRequest;
 import io.moorage.api.s3.bucket.Tags;
@@ -8,10 +9,12 @@ import io.moorage.console.files.ListedVersions.VersionRow;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Outcome;
 import io.moorage.console.web.ShellLine;
+import io.moorage.console.web.ShownState;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.v1.Entry;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -43,12 +46,13 @@ public final class FileEdits {
                 .asEdit()
                 .body((visit.fields().has("crlf") ? lines.replace("\n", "\r\n") : lines)
                         .getBytes(StandardCharsets.UTF_8));
-        FileFacts facts = replaceUnchanged(visit, file, put);
+        replaceUnchanged(visit, file, put, visit.required("version"));
+        keepHeaders(visit, file.s3(), put);
         write(visit, put);
         return Outcome.done(
                 file.page(),
                 "Saved " + Words.name(file.name()) + ".",
-                ShellLine.of("moorage kv cas", file.text(), "VALUE", "--expect-version", facts.version()));
+                ShellLine.of("moorage kv cas", file.text(), "VALUE", "--expect-version", visit.param("version")));
     }
 
     public static Outcome saveMetadata(Visit visit) throws IOException {
@@ -62,7 +66,8 @@ public final class FileEdits {
         }
         String type = visit.required("type").strip();
         InternalRequest copy = copy(visit, file, "").header("x-amz-metadata-directive", "REPLACE");
-        replaceUnchanged(visit, file, copy);
+        replaceUnchanged(visit, file, copy, visit.required("version"));
+        keepHeaders(visit, file.s3(), copy);
         copy.header("Content-Type", type);
         metadata.forEach((name, value) -> copy.header("x-amz-meta-" + name, value));
         write(visit, copy);
@@ -82,6 +87,15 @@ public final class FileEdits {
     public static Outcome saveTags(Visit visit) throws IOException {
         FileAddress file = FileAddress.ofKey(visit);
         Map<String, String> tags = pairs(visit);
+        if (ShownState.isSent(visit)) {
+            // Tags change without a new version, so the store cannot compare them within the write.
+            Map<String, String> present =
+                    FilePage.tags(visit, file).map(Tags::tags).orElse(Map.of());
+            ShownState.check(
+                    visit,
+                    "the file or one of its tags",
+                    FileFacts.get(visit, file).stateWith(present));
+        }
         visit.api()
                 .call(visit.api()
                         .request("PUT", file.s3() + "?tagging")
@@ -104,7 +118,13 @@ public final class FileEdits {
     public static Outcome restoreVersion(Visit visit) throws IOException {
         FileAddress file = FileAddress.ofKey(visit);
         String version = visit.required("version");
-        restore(visit, restoring(visit, file, version));
+        InternalRequest copy = restoring(visit, file, version);
+        if (visit.param("shown").equals("deleted")) {
+            copy.header("If-None-Match", "*");
+        } else if (ShownState.isSent(visit)) {
+            replaceUnchanged(visit, file, copy, visit.param("shown"));
+        }
+        ShownState.write("the file", () -> restore(visit, copy));
         return Outcome.done(file.page(), "A copy of that version is the current one.", copyCommand(file, version));
     }
 
@@ -126,9 +146,9 @@ public final class FileEdits {
     }
 
     /** The API's remedy for a full volume is to delete noncurrent versions, which would include the one that the user wants back. */
-    private static void restore(Visit visit, InternalRequest copy) throws IOException {
+    private static CapturedResponse restore(Visit visit, InternalRequest copy) throws IOException {
         try {
-            visit.api().call(copy);
+            return visit.api().call(copy);
         } catch (Problem e) {
             throw e.status() == 507
                     ? new Problem(
@@ -166,24 +186,22 @@ public final class FileEdits {
                 Href.to(file.volume() + "/" + file.path(), "versionId", version));
     }
 
-    /** Makes a write conditional. The ETag is read first, so that it is not that of a later version than the one that is compared. */
-    private static FileFacts replaceUnchanged(Visit visit, FileAddress file, InternalRequest write) throws IOException {
-        write.header("If-Match", keepHeaders(visit, file.s3(), write).getOrDefault("ETag", ""));
-        FileFacts facts = FileFacts.get(visit, file);
-        if (!facts.version().equals(visit.required("version"))) {
-            throw changedMeanwhile();
-        }
-        return facts;
+    /** Makes a write conditional. The ETag alone would miss a change of the metadata. */
+    private static void replaceUnchanged(Visit visit, FileAddress file, InternalRequest write, String version)
+            throws IOException {
+        CapturedResponse present = visit.api()
+                .callIfExists(visit.api().request("HEAD", file.s3()))
+                .orElseThrow(FileEdits::changedMeanwhile);
+        write.header("If-Match", present.headers().getOrDefault("ETag", ""))
+                .onlyIf(Entry.class, entry -> Long.toString(entry.getVersion()).equals(version));
     }
 
-    private static Map<String, String> keepHeaders(Visit visit, String source, InternalRequest write)
-            throws IOException {
+    private static void keepHeaders(Visit visit, String source, InternalRequest write) throws IOException {
         Map<String, String> present =
                 visit.api().call(visit.api().request("HEAD", source)).headers();
         KEPT_HEADERS.stream()
                 .filter(present::containsKey)
                 .forEach(name -> write.header(name, present.getOrDefault(name, "")));
-        return present;
     }
 
     private static void write(Visit visit, InternalRequest write) throws IOException {

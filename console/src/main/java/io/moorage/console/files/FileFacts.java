@@ -2,6 +2,7 @@ package io.moorage.console.files;
 
 import io.moorage.api.http.CapturedResponse;
 import io.moorage.api.http.HttpDates;
+import io.moorage.console.web.ShownState;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.PercentCoding;
 import java.io.IOException;
@@ -24,6 +25,11 @@ public record FileFacts(
 
     static FileFacts get(Visit visit, FileAddress file) throws IOException {
         return of(visit.api().call(visit.api().request("HEAD", file.rest())));
+    }
+
+    /** Returns the {@link ShownState} of the form for tags. */
+    public String stateWith(Map<String, String> tags) {
+        return ShownState.of(version, new TreeMap<>(tags));
     }
 
     static FileFacts of(CapturedResponse response) {

@@ -87,7 +87,7 @@ public record FilePage(
                         versions));
     }
 
-    private static Optional<Tags> tags(Visit visit, FileAddress file) throws IOException {
+    static Optional<Tags> tags(Visit visit, FileAddress file) throws IOException {
         Optional<CapturedResponse> response = visit.api().find(visit.api().request("GET", file.s3() + "?tagging"));
         return response.isEmpty()
                 ? Optional.empty()

@@ -1,5 +1,7 @@
 package io.moorage.console.files;
 
+import io.moorage.api.errors.Problem;
+import io.moorage.api.http.InternalRequest;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.users.Users.AccessGrant;
@@ -8,6 +10,7 @@ import io.moorage.console.volumes.VolumeFacts;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Outcome;
 import io.moorage.console.web.ShellLine;
+import io.moorage.console.web.ShownState;
 import io.moorage.console.web.Slice;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
@@ -224,7 +227,7 @@ public record FilesPage(
                 from.isDirectory()
                         ? typed.replaceFirst("/?$", "/")
                         : typed.endsWith("/") ? typed + from.name() : typed);
-        visit.api().send("POST", from.rest("op", "move", "to", to.path()));
+        changeShownVersion(visit, "POST", from.rest("op", "move", "to", to.path()));
         return Outcome.done(
                         to.page(),
                         "Renamed " + Words.name(from.path()) + " to " + Words.name(to.path()) + ".",
@@ -248,8 +251,28 @@ public record FilesPage(
                     .send("DELETE", address.rest("recursive", "true"), null, FileListing.Deleted.class)
                     .deleted();
         }
-        visit.api().send("DELETE", address.rest());
+        changeShownVersion(visit, "DELETE", address.rest());
         return 1;
+    }
+
+    /** Only the page of a file shows a version. Folders and the rows of a listing are changed by their names. */
+    private static void changeShownVersion(Visit visit, String method, String target) throws IOException {
+        InternalRequest request = visit.api().request(method, target);
+        String version = visit.param("version");
+        if (!version.isEmpty()) {
+            request.header("If-Match", '"' + version + '"');
+        }
+        try {
+            visit.api().call(request);
+        } catch (Problem e) {
+            // A rename also gets 412 if its target exists.
+            boolean hasChanged = e.status() == 412
+                    && !version.isEmpty()
+                    && FileFacts.find(visit, FileAddress.ofKey(visit))
+                            .filter(file -> file.version().equals(version))
+                            .isEmpty();
+            throw hasChanged ? ShownState.conflict("the file") : e;
+        }
     }
 
     static String removeCommand(FileAddress address) {

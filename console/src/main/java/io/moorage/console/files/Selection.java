@@ -19,6 +19,9 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record Selection(FileAddress directory, List<FileAddress> items) {
+    /** Limits the time that one request spends on folders. A deleted file has at least two versions. */
+    private static final int MAX_RESTORED_VERSIONS = 20_000;
+
     @FunctionalInterface
     private interface RowAction {
         /** Returns the command that does the same. */
@@ -66,7 +69,40 @@ public record Selection(FileAddress directory, List<FileAddress> items) {
     }
 
     public static Outcome restore(Visit visit) throws IOException {
-        return of(visit, "deletedItem").change(visit, "Restored", item -> FileEdits.undelete(visit, item));
+        return of(visit, "deletedItem")
+                .withFilesOfFolders(visit)
+                .change(visit, "Restored", item -> FileEdits.undelete(visit, item));
+    }
+
+    /**
+     * Replaces each folder by the deleted entries below it. A folder without any stays, so that the outcome names it.
+     *
+     * @throws Problem 400 if the folders are too large
+     */
+    private Selection withFilesOfFolders(Visit visit) throws IOException {
+        List<FileAddress> files = new ArrayList<>();
+        int versions = 0;
+        for (FileAddress item : items) {
+            int before = files.size();
+            String after = "";
+            for (boolean hasMore = item.isDirectory(); hasMore; hasMore = !after.isEmpty()) {
+                ListedVersions page = ListedVersions.get(visit, item, ListedVersions.MAX_SIZE, "key-marker", after);
+                versions += page.versions().size();
+                if (versions > MAX_RESTORED_VERSIONS) {
+                    throw Problem.invalid("nothing was restored, because the folders have more than "
+                            + Words.count(MAX_RESTORED_VERSIONS, "version")
+                            + "; open them and restore their parts, or use the page Time");
+                }
+                page.versions().stream()
+                        .filter(version -> version.isLatest() && version.isDeletion())
+                        .forEach(version -> files.add(item.withPath(version.key())));
+                after = page.nextKey();
+            }
+            if (files.size() == before) {
+                files.add(item);
+            }
+        }
+        return new Selection(directory, files);
     }
 
     private Outcome change(Visit visit, String verb, RowAction action) throws IOException {
@@ -93,7 +129,9 @@ public record Selection(FileAddress directory, List<FileAddress> items) {
         List<Outcome.Snippet> snippets = Stream.of(
                         lines("Failed", failures.stream().map(Reasons::of)),
                         lines("Not tried", untried.stream().map(item -> Words.name(item.path()))),
-                        lines("As commands", commands.stream()))
+                        lines(
+                                "As commands",
+                                commands.size() > FilesPage.PAGE_SIZE ? Stream.empty() : commands.stream()))
                 .filter(snippet -> !snippet.text().isEmpty())
                 .toList();
         String next = directory.href(

@@ -6,6 +6,7 @@ import io.moorage.console.volumes.VolumeFacts;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Outcome;
 import io.moorage.console.web.ShellLine;
+import io.moorage.console.web.ShownState;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
 import io.moorage.protocol.PercentCoding;
@@ -134,10 +135,24 @@ public record TimePage(
                 ShellLine.of("moorage snapshot create", address.volume() + "@" + name));
     }
 
+    /** Returns the {@link ShownState} that tells a snapshot from a later one of its name. */
+    public static String stateOf(List<SnapshotInfo> snapshots, String name) {
+        return ShownState.of(snapshots.stream()
+                .filter(each -> each.name().equals(name))
+                .map(SnapshotInfo::version)
+                .toList());
+    }
+
     public static Outcome deleteSnapshot(Visit visit) throws IOException {
         FileAddress address = FileAddress.of(visit);
         String name = visit.required("state");
         visit.confirm(name);
+        if (ShownState.isSent(visit)) {
+            ShownState.check(
+                    visit,
+                    "the snapshot",
+                    stateOf(visit.api().items(Href.volume(address.volume()) + "/snapshots", SnapshotInfo.class), name));
+        }
         visit.api().send("DELETE", Href.volume(address.volume()) + "/snapshots/" + PercentCoding.encode(name));
         return Outcome.done(
                 address.withState("").href("time"),

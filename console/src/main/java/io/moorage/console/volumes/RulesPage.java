@@ -4,18 +4,21 @@ import io.moorage.api.errors.Problem;
 import io.moorage.api.http.CapturedResponse;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.InternalRequest;
+import io.moorage.api.s3.bucket.ObjectLockConfiguration;
 import io.moorage.api.s3.lifecycle.LifecycleConfiguration;
 import io.moorage.api.s3.lifecycle.LifecycleDocument;
 import io.moorage.api.s3.lifecycle.LifecycleEdits;
 import io.moorage.api.volumes.RuleTexts;
-import io.moorage.console.web.ApiCalls;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Outcome;
 import io.moorage.console.web.ShellLine;
+import io.moorage.console.web.ShownState;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
 import io.moorage.crds.BucketTypes.LifecycleRule;
+import io.moorage.crds.BucketTypes.ObjectLocking;
 import io.moorage.crds.LifecycleRuleBuilder;
+import io.moorage.crds.VolumeSpec;
 import io.moorage.protocol.KeyPrefixes;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.sdk.model.BucketRules;
@@ -26,9 +29,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.w3c.dom.Element;
 
 /**
  * The tab that sets versioning, expiry and retention by requests to the S3 API.
@@ -48,6 +51,20 @@ public record RulesPage(
 
     /** Object Lock and its default retention, as the form has them. The period is "" for the mode None. */
     public record LockSetting(boolean isOn, String mode, String period, String unit) {
+        static LockSetting of(@Nullable ObjectLocking lock) {
+            if (lock == null || !lock.enabled() || lock.defaultRetention() == null) {
+                return new LockSetting(lock != null && lock.enabled(), "None", "", "Days");
+            }
+            var retention = lock.defaultRetention();
+            String mode = MODES.stream()
+                    .filter(retention.mode().name()::equalsIgnoreCase)
+                    .findFirst()
+                    .orElseThrow();
+            return retention.years() == null
+                    ? new LockSetting(true, mode, retention.days().toString(), "Days")
+                    : new LockSetting(true, mode, retention.years().toString(), "Years");
+        }
+
         public String text() {
             if (period.isEmpty()) {
                 return isOn ? "Object Lock is on, without a default retention." : "Object Lock is off.";
@@ -80,21 +97,21 @@ public record RulesPage(
 
     private static LockSetting readLock(Visit visit) throws IOException {
         Optional<CapturedResponse> document = visit.api().callIfExists(request(visit, "GET", "object-lock"));
-        if (document.isEmpty()) {
-            return new LockSetting(false, "None", "", "Days");
-        }
-        Element root = ApiCalls.xml(document.get());
-        String mode = MODES.stream()
-                .filter(ApiCalls.text(root, "Mode")::equalsIgnoreCase)
-                .findFirst()
-                .orElse("None");
-        String unit = ApiCalls.text(root, "Years").isEmpty() ? "Days" : "Years";
-        return new LockSetting(true, mode, ApiCalls.text(root, unit), unit);
+        return LockSetting.of(
+                document.isEmpty()
+                        ? null
+                        : ObjectLockConfiguration.read(
+                                new ByteArrayInputStream(document.get().body())));
     }
 
     public static Outcome setVersioning(Visit visit) throws IOException {
         String status = choice(visit, "status", List.of("Enabled", "Suspended"));
-        put(visit, "versioning", "<VersioningConfiguration><Status>" + status + "</Status></VersioningConfiguration>");
+        put(
+                visit,
+                "versioning",
+                "<VersioningConfiguration><Status>" + status + "</Status></VersioningConfiguration>",
+                spec -> ShownState.matches(
+                        visit, ShownState.of(spec.versioning().name().toLowerCase(Locale.ROOT))));
         return done(
                 visit,
                 "Versioning is " + status.toLowerCase(Locale.ROOT) + ".",
@@ -143,12 +160,24 @@ public record RulesPage(
                 : KeyPrefixes.findMistake(prefix);
     }
 
+    /** Returns the {@link ShownState} of a rule. A page knows only what S3's document has of it. */
+    public static String stateOf(LifecycleRule rule) {
+
+        return ShownState.of(new String(
+                LifecycleDocument.of(new LifecycleConfiguration(List.of(rule))).bytes(), StandardCharsets.UTF_8));
+    }
+
     public static Outcome removeExpiry(Visit visit) throws IOException {
         String id = visit.required("name");
-        visit.api()
-                .call(request(visit, "DELETE", "lifecycle")
-                        .asEdit()
-                        .header(LifecycleEdits.RULE, PercentCoding.encode(id)));
+        InternalRequest removal = request(visit, "DELETE", "lifecycle")
+                .asEdit()
+                .header(LifecycleEdits.RULE, PercentCoding.encode(id))
+                .onlyIf(
+                        VolumeSpec.class,
+                        spec -> spec.lifecycle().stream()
+                                .filter(rule -> rule.id().equals(id))
+                                .allMatch(rule -> ShownState.matches(visit, stateOf(rule))));
+        ShownState.write("the rule", () -> visit.api().call(removal));
         return changedLifecycle(visit, "The rule '" + id + "' is removed.");
     }
 
@@ -166,10 +195,7 @@ public record RulesPage(
     public static Outcome setRetention(Visit visit) throws IOException {
         LockSetting present = readLock(visit);
         if (!present.text().equals(visit.param("was"))) {
-            throw new Problem(
-                    409,
-                    "conflict",
-                    "nothing was saved, because the retention has changed since this page showed it; reload the page");
+            throw ShownState.conflict("the retention");
         }
         LockSetting wanted = lockOfForm(visit);
         visit.confirm(visit.required("volume"), "changed");
@@ -185,7 +211,8 @@ public record RulesPage(
                 visit,
                 "object-lock",
                 "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>" + rule
-                        + "</ObjectLockConfiguration>");
+                        + "</ObjectLockConfiguration>",
+                spec -> LockSetting.of(spec.objectLock()).equals(present));
         return done(
                 visit,
                 wanted.text(),
@@ -228,8 +255,12 @@ public record RulesPage(
         return visit.api().request(method, Href.bucket(visit.required("volume")) + "?" + setting);
     }
 
-    private static void put(Visit visit, String setting, String document) throws IOException {
-        visit.api().call(request(visit, "PUT", setting).body(document.getBytes(StandardCharsets.UTF_8)));
+    private static void put(Visit visit, String setting, String document, Predicate<VolumeSpec> isUnchanged)
+            throws IOException {
+        InternalRequest put = request(visit, "PUT", setting)
+                .body(document.getBytes(StandardCharsets.UTF_8))
+                .onlyIf(VolumeSpec.class, isUnchanged);
+        ShownState.write("this setting", () -> visit.api().call(put));
     }
 
     private static Outcome done(Visit visit, String text, String command) {

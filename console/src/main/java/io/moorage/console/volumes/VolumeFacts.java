@@ -1,6 +1,7 @@
 package io.moorage.console.volumes;
 
 import io.moorage.console.web.Href;
+import io.moorage.console.web.ShownState;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
 import io.moorage.sdk.model.VolumeInfo;
@@ -19,6 +20,17 @@ public final class VolumeFacts {
 
     public static List<VolumeInfo> all(Visit visit) throws IOException {
         return visit.api().items("/storage/volumes", VolumeInfo.class);
+    }
+
+    /** Returns the {@link ShownState} that tells a volume from a later one of its name. */
+    public static String identity(VolumeInfo volume) {
+        return ShownState.of(volume.id(), volume.createdAt());
+    }
+
+    /** Returns the {@link ShownState} of the form for encryption. */
+    public static String keyState(VolumeInfo volume) {
+        VolumeInfo.Encryption key = volume.encryption();
+        return key == null ? ShownState.of() : ShownState.of(key.keySecret(), key.keyGeneration());
     }
 
     /** Says what can bring back a file that is deleted now. */

@@ -6,12 +6,15 @@ import com.fasterxml.jackson.dataformat.yaml.YAMLGenerator;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.http.InternalRequest;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Outcome;
 import io.moorage.console.web.ShellLine;
+import io.moorage.console.web.ShownState;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
 import io.moorage.crds.Moorage;
+import io.moorage.crds.VolumeSpec;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.config.Documents;
 import io.moorage.sdk.model.CheckReport;
@@ -25,6 +28,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -94,8 +98,13 @@ public final class VolumePage {
         if (changes.body().isEmpty()) {
             throw Problem.invalid("no setting was changed");
         }
-        String reason = visit.api()
-                .send("PATCH", Href.volume(name), changes.body(), VolumeInfo.class)
+        InternalRequest patch = visit.api()
+                .request("PATCH", Href.volume(name))
+                .onlyIf(
+                        VolumeInfo.class,
+                        volume -> !VolumeSetting.conflicts(visit.fields(), Wire.JSON.valueToTree(volume)));
+        String reason = ShownState.write(
+                        "a setting that you edited", () -> visit.api().send(patch, changes.body(), VolumeInfo.class))
                 .status()
                 .reason();
         return Outcome.done(
@@ -107,14 +116,13 @@ public final class VolumePage {
     public static Outcome encrypt(Visit visit) throws IOException {
         String name = visit.required("volume");
         String secret = visit.required("keySecret").strip();
-        visit.api()
-                .send(
-                        "PATCH",
-                        Href.volume(name) + "?wait=1s",
-                        VolumeChangesBuilder.builder()
-                                .encryption(new VolumeChanges.KeyChoice(secret, null))
-                                .build(),
-                        VolumeInfo.class);
+        InternalRequest patch = visit.api()
+                .request("PATCH", Href.volume(name) + "?wait=1s")
+                .onlyIf(VolumeInfo.class, volume -> ShownState.matches(visit, VolumeFacts.keyState(volume)));
+        VolumeChanges changes = VolumeChangesBuilder.builder()
+                .encryption(new VolumeChanges.KeyChoice(secret, null))
+                .build();
+        ShownState.write("the key", () -> visit.api().send(patch, changes, VolumeInfo.class));
         return Outcome.done(
                 Href.to("volume", "volume", name),
                 "The volume gets the key in Secret " + secret + ". Keep a copy of it: without it, the data is lost.",
@@ -144,10 +152,14 @@ public final class VolumePage {
         String name = visit.required("volume");
         String policy = visit.param("text").strip().replace("\r\n", "\n");
         String next = Href.to("policy", "volume", name);
-        visit.api()
-                .call(visit.api()
-                        .request(policy.isEmpty() ? "DELETE" : "PUT", Href.bucket(name) + "?policy")
-                        .body(policy.getBytes(StandardCharsets.UTF_8)));
+        InternalRequest write = visit.api()
+                .request(policy.isEmpty() ? "DELETE" : "PUT", Href.bucket(name) + "?policy")
+                .body(policy.getBytes(StandardCharsets.UTF_8))
+                .onlyIf(
+                        VolumeSpec.class,
+                        spec -> ShownState.matches(
+                                visit, ShownState.of(Objects.requireNonNullElse(spec.policy(), ""))));
+        ShownState.write("the policy", () -> visit.api().call(write));
         return policy.isEmpty()
                 ? Outcome.done(
                         next,

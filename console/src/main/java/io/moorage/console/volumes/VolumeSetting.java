@@ -75,6 +75,15 @@ public record VolumeSetting(
         return changes;
     }
 
+    /** Whether saving a form would replace a value that the form did not show. */
+    static boolean conflicts(FormFields form, JsonNode volume) {
+        return ALL.stream().filter(setting -> form.has("was" + setting.pointer)).anyMatch(setting -> {
+            String shown = form.first("was" + setting.pointer);
+            String typed = form.first(setting.pointer).strip();
+            return !typed.equals(shown) && !List.of(shown, typed).contains(setting.show(volume));
+        });
+    }
+
     /** Returns the choices with the present value, which may have been set elsewhere. Without it, saving would change it. */
     public List<String> choicesWith(String value) {
         return choices.contains(value)

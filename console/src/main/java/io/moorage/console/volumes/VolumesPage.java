@@ -4,6 +4,7 @@ import io.moorage.api.errors.Problem;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Outcome;
 import io.moorage.console.web.ShellLine;
+import io.moorage.console.web.ShownState;
 import io.moorage.console.web.Slice;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.PointInTime;
@@ -79,6 +80,7 @@ public record VolumesPage(Slice<VolumeInfo> volumes, List<VolumeInfo> deleted) {
     public static Outcome delete(Visit visit) throws IOException {
         String name = visit.required("volume");
         visit.confirm(name);
+        ShownState.check(visit, "the volume", VolumeFacts.identity(VolumeFacts.get(visit, name)));
         visit.api().send("DELETE", Href.volume(name) + "/resource");
         return Outcome.done(
                 "volumes",

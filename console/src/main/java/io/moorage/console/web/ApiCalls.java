@@ -59,7 +59,11 @@ public final class ApiCalls {
     /** Sends a request whose body is JSON, unless it is null, and reads the answer. */
     public <T extends Record> T send(String method, String target, @Nullable Object body, Class<T> answer)
             throws IOException {
-        InternalRequest request = request(method, target);
+        return send(request(method, target), body, answer);
+    }
+
+    public <T extends Record> T send(InternalRequest request, @Nullable Object body, Class<T> answer)
+            throws IOException {
         if (body != null) {
             request.header("Content-Type", "application/json").body(JSON.writeValueAsBytes(body));
         }

@@ -19,17 +19,18 @@ public final class Assets {
     private static final Map<String, String> TYPES =
             Map.of("css", "text/css; charset=utf-8", "js", "text/javascript; charset=utf-8", "svg", "image/svg+xml");
 
-    private static final Map<String, byte[]> FILES = Map.of(
-            "htmx.js", webJar("htmx.org", "dist/htmx.min.js"),
-            "uplot.js", webJar("uplot", "dist/uPlot.iife.min.js"),
-            "uplot.css", webJar("uplot", "dist/uPlot.min.css"),
-            "console.css", read("console.css"),
-            "console.js", read("console.js"),
-            "plots.js", read("plots.js"),
-            "selection.js", read("selection.js"),
-            "uploads.js", read("uploads.js"),
-            "icons.svg", read("icons.svg"),
-            "logo.svg", read("logo.svg"));
+    private static final Map<String, byte[]> FILES = Map.ofEntries(
+            Map.entry("htmx.js", webJar("htmx.org", "dist/htmx.min.js")),
+            Map.entry("uplot.js", webJar("uplot", "dist/uPlot.iife.min.js")),
+            Map.entry("uplot.css", webJar("uplot", "dist/uPlot.min.css")),
+            Map.entry("console.css", read("console.css")),
+            Map.entry("console.js", read("console.js")),
+            Map.entry("drafts.js", read("drafts.js")),
+            Map.entry("plots.js", read("plots.js")),
+            Map.entry("selection.js", read("selection.js")),
+            Map.entry("uploads.js", read("uploads.js")),
+            Map.entry("icons.svg", read("icons.svg")),
+            Map.entry("logo.svg", read("logo.svg")));
 
     private static final Map<String, String> DIGESTS = Map.copyOf(Maps.transformValues(
             FILES, bytes -> HexFormat.of().formatHex(Hashes.newSha256().digest(bytes), 0, 6)));

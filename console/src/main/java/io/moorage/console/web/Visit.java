@@ -128,7 +128,7 @@ public final class Visit {
 
     /** Like {@link #confirm(String)}, for any action that cannot be undone. The verb is a past participle. */
     public void confirm(String word, String verb) {
-        if (!param("confirm").equals(Words.name(word))) {
+        if (!Words.looksLike(param("confirm"), word)) {
             throw Problem.invalid("nothing was " + verb + ": you typed '" + param("confirm") + "' instead of '"
                     + Words.name(word) + "'");
         }

@@ -1,6 +1,7 @@
 package io.moorage.console.web;
 
 import io.moorage.protocol.ByteSize;
+import java.text.Normalizer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -28,6 +29,21 @@ public final class Words {
                 .matcher(text)
                 .replaceAll(found ->
                         "\\\\u" + HexFormat.of().toHexDigits(found.group().charAt(0)));
+    }
+
+    /** Whether a typed text looks like a name on a page. Keyboards cannot tell the forms of accents, spaces, dashes and quotes apart. */
+    static boolean looksLike(String typed, String name) {
+        return !typed.isEmpty() && appearance(typed).equals(appearance(name));
+    }
+
+    private static String appearance(String text) {
+        String visible = name(text).replaceAll("[\\p{Cf}\\p{InVariationSelectors}]", "");
+        return Normalizer.normalize(visible, Normalizer.Form.NFKC)
+                .replaceAll("\\p{Z}+", " ")
+                .replaceAll("[\\p{Pd}\\u2212]", "-")
+                .replaceAll("[\\u2018\\u2019\\u02bc]", "'")
+                .replaceAll("[\\u201c\\u201d]", "\"")
+                .strip();
     }
 
     public static String bytes(long bytes) {

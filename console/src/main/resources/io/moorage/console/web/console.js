@@ -6,6 +6,7 @@ const Console = (() => {
   const REFRESH_MS = 4000;
   const OFFLINE = 'The server does not answer, so this page may be out of date.';
   let offlineText = null;
+  let isSigningOut = false;
   const toast = () => document.getElementById('toast');
   const csrfToken = () => document.querySelector('meta[name="csrf-token"]').content;
 
@@ -21,14 +22,37 @@ const Console = (() => {
     return text[0].toUpperCase() + text.slice(1) + (text.endsWith('.') ? '' : '.');
   }
 
+  /** The page for signing in has no token, and gets 401 for a wrong key. */
+  const hasLoginEnded = xhr => xhr.status === 401 && csrfToken() !== '';
+  const signInUrl = () => 'sign-in?next=' + encodeURIComponent(location.pathname.split('/').pop() + location.search);
+
+  /** Takes the token of a new login of the same user from a refusal. Returns whether the request should be repeated. */
+  function adoptLogin(xhr) {
+    const token = xhr.getResponseHeader('X-CSRF-Token');
+    if (!token || decodeURIComponent(xhr.getResponseHeader('X-Moorage-User')) !== document.querySelector('.account').dataset.user) {
+      return false;
+    }
+    document.querySelector('meta[name="csrf-token"]').content = token;
+    document.querySelectorAll('[name="csrf"]').forEach(field => field.value = token);
+    return true;
+  }
+
   /** Shows an error in the form that caused it, whose fields keep their values; otherwise in the corner. */
-  function showError(source, text) {
+  function showError(source, xhr) {
+    const message = document.createElement('span');
+    if (hasLoginEnded(xhr)) {
+      const link = Object.assign(document.createElement('a'), {href: 'sign-in', target: '_blank', textContent: 'Sign in again in a new tab'});
+      message.append('The login has ended. ', link, ', then return to this one and retry.');
+    } else {
+      message.append(source.id === 'live' ? OFFLINE + ' ' : '', reason(xhr));
+    }
     if (source.tagName !== 'FORM') {
-      toast().textContent = source.id === 'live' ? OFFLINE + ' ' + text : text;
-      offlineText = source.id === 'live' ? toast().firstChild : null;
+      toast().replaceChildren(message);
+      offlineText = source.id === 'live' || hasLoginEnded(xhr) ? message : null;
       return;
     }
-    const error = Object.assign(document.createElement('p'), {className: 'error', role: 'alert', textContent: text});
+    const error = Object.assign(document.createElement('p'), {className: 'error', role: 'alert'});
+    error.append(message);
     source.insertBefore(error, source.querySelector(':scope > footer'));
     error.scrollIntoView({block: 'nearest'});
   }
@@ -43,7 +67,7 @@ const Console = (() => {
   /** A page in a hidden tab sends no requests. */
   function refresh() {
     const live = document.getElementById('live');
-    if (live && !document.hidden && !isInUse()) {
+    if (live && !document.hidden && !isSigningOut && !isInUse()) {
       reload(live, live.dataset.live);
     }
   }
@@ -94,7 +118,7 @@ const Console = (() => {
   document.addEventListener('click', event => {
     const button = event.target.closest('button');
     Object.keys(button?.dataset ?? {}).forEach(name => buttons[name]?.(button));
-    if (event.target === toast()) {
+    if (event.target.closest('#toast') && !event.target.closest('a')) {
       toast().textContent = '';
     }
   });
@@ -120,13 +144,31 @@ const Console = (() => {
   });
   document.addEventListener('htmx:configRequest', ({detail}) => {
     detail.headers['X-CSRF-Token'] = csrfToken();
+    isSigningOut ||= detail.elt.id === 'sign-out';
     if (detail.elt.tagName === 'FORM') {
       detail.elt.querySelector('.error')?.remove();
     }
   });
-  for (const failure of ['htmx:responseError', 'htmx:sendError']) {
-    document.addEventListener(failure, ({detail}) => showError(detail.elt, reason(detail.xhr)));
+
+  function handleFailure({detail: {elt: source, xhr}}) {
+    if (source.id === 'sign-out') {
+      isSigningOut = false;
+    } else if (isSigningOut) {
+      // Going to the page for signing in would cancel the navigation to the issuer, whose session would then stay.
+      return;
+    }
+    const formerToken = csrfToken();
+    const hasWork = Drafts.exist() || document.querySelector('dialog[open], #uploads:not([hidden])');
+    if (adoptLogin(xhr) && csrfToken() !== formerToken) {
+      setTimeout(() => source.tagName === 'FORM' ? source.requestSubmit() : source.click());
+    } else if (hasLoginEnded(xhr) && (source.id === 'sign-out' || (source.id === 'live' && !hasWork))) {
+      location.assign(signInUrl());
+    } else {
+      showError(source, xhr);
+    }
   }
+  document.addEventListener('htmx:responseError', handleFailure);
+  document.addEventListener('htmx:sendError', handleFailure);
 
   let scrolled = 0;
   document.addEventListener('htmx:beforeSwap', ({detail}) => {
@@ -169,5 +211,5 @@ const Console = (() => {
     return power ? `${(count / 1024 ** power).toFixed(1)} ${'KMGTPE'[power - 1]}iB` : `${Math.round(count)} B`;
   }
 
-  return {bytes, csrfToken, reason, reload};
+  return {adoptLogin, bytes, csrfToken, reason, reload};
 })();

@@ -6,6 +6,11 @@
   const ticked = () => boxes().filter(box => box.checked);
   const count = (number, noun) => number ? [`${number} ${noun}${number === 1 ? '' : 's'}`] : [];
 
+  function describe(group, adjective) {
+    const folders = group.filter(box => box.value.endsWith('/')).length;
+    return [...count(folders, adjective + 'folder'), ...count(group.length - folders, adjective + 'file')];
+  }
+
   function update() {
     const bar = document.getElementById('selection');
     if (!bar) {
@@ -13,10 +18,9 @@
     }
     const all = ticked();
     const existing = all.filter(box => box.name === 'item');
-    const folders = existing.filter(box => box.value.endsWith('/')).length;
     bar.hidden = !all.length;
     bar.querySelector('p').textContent = 'Selected: ' +
-      [...count(folders, 'folder'), ...count(existing.length - folders, 'file'), ...count(all.length - existing.length, 'deleted file')].join(', ');
+      [...describe(existing, ''), ...describe(all.filter(box => box.name !== 'item'), 'deleted ')].join(', ');
     for (const button of bar.querySelectorAll('[data-needs]')) {
       button.hidden = !all.some(box => box.name === button.dataset.needs);
     }

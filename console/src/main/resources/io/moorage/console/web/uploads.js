@@ -44,7 +44,7 @@
       if (xhr.status >= 200 && xhr.status < 300 && xhr.responseXML?.documentElement.tagName !== 'Error') {
         return xhr;
       }
-      if (batch.isStopped || attempt === ATTEMPTS || ![0, 429, 502, 503, 504].includes(xhr.status)) {
+      if (batch.isStopped || attempt === ATTEMPTS || !(Console.adoptLogin(xhr) || [0, 429, 502, 503, 504].includes(xhr.status))) {
         throw xhr;
       }
       await new Promise(resolve => setTimeout(resolve, 250 * 2 ** attempt));
@@ -121,11 +121,13 @@
   function show() {
     const {conflicts, failures, lanes, stored, total} = batch;
     panel.hidden = false;
-    const title = lanes ? `Uploading ${count(total)}` : stored === total ? `Uploaded ${count(total)}` : `Uploaded ${stored} of ${count(total)}`;
+    const result = failures.length ? `Failed to upload ${failures.length} of` : stored === total ? 'Uploaded' : `Uploaded ${stored} of`;
+    const title = `${lanes ? 'Uploading' : result} ${count(total)}`;
     if (panel.querySelector('h2').textContent !== title) {
       panel.querySelector('h2').textContent = title;
     }
     panel.querySelector('progress').value = batch.totalBytes ? batch.sentBytes / batch.totalBytes : stored / total;
+    panel.querySelector('progress').classList.toggle('bad', failures.length > 0);
     part('detail').textContent = lanes ? `${Console.bytes(batch.sentBytes)} of ${Console.bytes(batch.totalBytes)}. Keep this page open.` : 'As a command:';
     part('stop').textContent = lanes ? 'Stop' : 'Close';
     part('command').hidden = lanes > 0;

@@ -187,6 +187,53 @@ class ConsoleJourneys {
     }
 
     @Test
+    void typedTextOutlastsOtherFormsWithoutHidingAConflict() throws Exception {
+        put("photos", "typed/a.txt", "first");
+        try (Tab tab = site.admin("file?volume=photos&path=typed/a.txt")) {
+            tab.page.fill("textarea", "draft");
+            tab.press("Add tag").fill("Name of the tag", "stage");
+            tab.fill("Content type", "text/x-note").press("Save metadata").reports("The metadata is saved");
+            tab.press("Rename").fill("New path", "typed/b.txt").press("Rename").reports("Renamed");
+            assertThat(tab.page.inputValue("textarea")).isEqualTo("draft");
+            tab.press("Save text").reports("Saved b.txt").press("Save tags").reports("stage");
+            assertThat(get("photos", "typed/b.txt")).isEqualTo("draft");
+
+            tab.page.fill("textarea", "mine");
+            put("photos", "typed/b.txt", "theirs");
+            tab.press("Share").press("Create link").reports("shared?token=");
+            tab.press("Save text").shows(".error", "the file has changed");
+            assertThat(tab.page.inputValue("textarea")).isEqualTo("mine");
+
+            tab.open("settings?volume=photos").fill("Labels", "kept=yes");
+            tab.press("Clone")
+                    .press("Clone")
+                    .shows(".draft", "changes to photos are not saved")
+                    .check("draft");
+            tab.press("Save settings").reports("moorage volume set photos --label kept=yes");
+        }
+    }
+
+    @Test
+    void workOutlastsTheLogin() throws Exception {
+        put("photos", "late/a.txt", "first");
+        try (Tab tab = site.admin("file?volume=photos&path=late/a.txt");
+                Tab later = site.admin("files")) {
+            tab.page.fill("textarea", "draft");
+            tab.page.context().clearCookies();
+            tab.press("Save text").shows(".error", "The login has ended").check("login-ended");
+            tab.page.context().addCookies(later.page.context().cookies());
+            tab.press("Save text").reports("Saved a.txt");
+            assertThat(get("photos", "late/a.txt")).isEqualTo("draft");
+
+            tab.open("files?volume=photos&path=late/").page.context().clearCookies();
+            tab.page.setInputFiles("#pick-files", new FilePayload("b.txt", "text/plain", new byte[1]));
+            tab.shows("#toast", "Sign in again")
+                    .shows("#uploads", "Failed to upload 1 of 1 file", "b.txt: The login has ended")
+                    .check("upload-failed");
+        }
+    }
+
+    @Test
     void severalFilesAreDownloadedDeletedAndRestored() throws Exception {
         site.send("POST", "/storage/volumes", "{\"name\": \"papers\"}");
         try (Tab tab = site.admin("rules?volume=papers")) {
@@ -216,11 +263,10 @@ class ConsoleJourneys {
                     .reports("Restored 1 file")
                     .field("Select all")
                     .check();
-            tab.shows("#selection", "2 files, 2 deleted files")
+            tab.shows("#selection", "2 files, 1 deleted folder, 2 deleted files")
                     .check("deleted")
                     .press("Restore selected")
-                    .reports("Restored 2 files");
-            tab.follow("drafts/").press("Restore one.txt").reports("Restored 1 file");
+                    .reports("Restored 3 files");
             assertThat(get("papers", "drafts/one.txt")).isEqualTo("drafts/one.txt");
         }
     }
@@ -413,7 +459,7 @@ class ConsoleJourneys {
 
             friend.page.context().addCookies(tab.page.context().cookies());
             friend.open("files").shows(".account", "staff");
-            tab.press("Sign out").shows("body", "ended");
+            tab.open("volumes").signOutDuringARefresh().shows("body", "ended");
             assertThat(tab.page.url()).contains("/logout?client_id=console&id_token_hint=");
             for (int server = 0; server < 2; server++) {
                 friend.open("files").shows("h1", "Sign in");

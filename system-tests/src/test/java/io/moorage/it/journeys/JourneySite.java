@@ -85,6 +85,10 @@ final class JourneySite implements AutoCloseable {
         cluster.startOtherApiServer(256);
         startIssuer();
         startProxy();
+        startBrowser();
+    }
+
+    void startBrowser() {
         Playwright playwright = Playwright.create(
                 new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
         running.add(playwright);
@@ -131,6 +135,11 @@ final class JourneySite implements AutoCloseable {
                                 Base64.getEncoder().encodeToString("\uFEFFs3cret\r\n".getBytes(StandardCharsets.UTF_8)))
                         .build())
                 .create();
+        trustIssuer(issuer.issuer().url(), authority, "\"clientSecretRef\": {\"name\": \"issuer-client\"}");
+    }
+
+    /** Sets spec.api.oidc to one issuer with the client "console". The further fields of its entry are JSON. */
+    void trustIssuer(String url, TestCertificates authority, String fields) {
         kubernetes
                 .resource(new ConfigMapBuilder()
                         .withNewMetadata()
@@ -139,9 +148,9 @@ final class JourneySite implements AutoCloseable {
                         .addToData("ca.crt", authority.pem())
                         .build())
                 .create();
-        changeApi("{\"oidc\": [{\"issuer\": \"" + issuer.issuer().url()
+        changeApi("{\"oidc\": [{\"issuer\": \"" + url
                 + "\", \"audience\": \"console\", \"caConfigMap\": \"issuer-ca\","
-                + " \"clientSecretRef\": {\"name\": \"issuer-client\"}}]}");
+                + fields + "}]}");
     }
 
     /** Merges JSON into spec.api of the StorageCluster. */
@@ -168,8 +177,8 @@ final class JourneySite implements AutoCloseable {
     }
 
     /** Opens a browser that is not signed in. */
-    Tab stranger() {
-        return new Tab(browser, api.url() + "/console/");
+    Tab stranger(String... otherOrigins) {
+        return new Tab(browser, api.url() + "/console/", otherOrigins);
     }
 
     /** Opens a browser that is signed in as the user admin, at a page. */

@@ -8,6 +8,7 @@ import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.LocatorAssertions;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.AriaRole;
@@ -88,6 +89,21 @@ final class Tab implements AutoCloseable {
                         new Locator.GetByRoleOptions().setName(button).setExact(true))
                 .first()
                 .click();
+        return this;
+    }
+
+    /** Signs out on a page that refreshes itself. A refresh fails while the browser is on its way to the issuer's slow page. */
+    Tab signOutDuringARefresh() {
+        List<Route> held = new ArrayList<>();
+        page.route(url -> url.equals(page.url()), held::add, new Page.RouteOptions().setTimes(1));
+        page.evaluate("document.dispatchEvent(new Event('visibilitychange'))");
+        page.waitForCondition(() -> held.size() == 1);
+        page.route(url -> url.contains("/logout"), held::add, new Page.RouteOptions().setTimes(1));
+        page.getByLabel("Sign out").dispatchEvent("click");
+        page.waitForCondition(() -> held.size() == 2);
+        held.get(0).fulfill(new Route.FulfillOptions().setResponse(held.get(0).fetch()));
+        page.waitForTimeout(500);
+        held.get(1).resume();
         return this;
     }
 
