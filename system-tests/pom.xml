@@ -180,6 +180,7 @@
       <properties>
         <axe.version>4.11.3</axe.version>
         <playwright.version>1.64.0</playwright.version>
+        <test.journeys>ConsoleJourneys</test.journeys>
         <test.uncompiled>none</test.uncompiled>
       </properties>
       <dependencies>
@@ -203,7 +204,7 @@
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
               <includes>
-                <include>**/ConsoleJourneys.java</include>
+                <include>**/${test.journeys}.java</include>
               </includes>
             </configuration>
           </plugin>

@@ -55,3 +55,22 @@ jobs:
           path: |
             system-tests/target/damage/*/finding-*/transcript
             system-tests/target/damage/*/finding-*/store/run/*.log
+  keycloak:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    container:
+      image: debian:12-slim # Ubuntu packages Chromium only as a snap.
+      options: --init
+    steps:
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates chromium curl git openjdk-17-jdk-headless procps unzip
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: bench/keycloak.sh
+      - if: failure()
+        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        with:
+          name: keycloak
+          path: |
+            system-tests/target/keycloak.log
+            system-tests/target/failsafe-reports/*.txt
