@@ -12,6 +12,8 @@ import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.NodeConnections;
 import io.moorage.protocol.ServerRuntime;
 import io.moorage.protocol.config.ConfigException;
+import io.moorage.protocol.http.ProxyRules;
+import io.moorage.protocol.http.RuledProxySelector;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.netty.util.ResourceLeakDetector;
 import java.nio.file.Path;
@@ -32,6 +34,7 @@ public final class ApiServerMain {
 
     public static void main(String[] arguments) throws InterruptedException {
         ServerRuntime.configure();
+        RuledProxySelector.install(ProxyRules.OF_PROCESS);
         if (arguments.length > 1) {
             System.err.println("usage: api-server [CONFIG.yaml]");
             System.exit(EXIT_USAGE);

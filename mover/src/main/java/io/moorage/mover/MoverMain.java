@@ -12,6 +12,8 @@ import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.ServerRuntime;
 import io.moorage.protocol.config.ConfigException;
+import io.moorage.protocol.http.ProxyRules;
+import io.moorage.protocol.http.RuledProxySelector;
 import io.moorage.protocol.tls.MetricsServer;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.io.IOException;
@@ -42,6 +44,7 @@ public final class MoverMain {
 
     public static void main(String[] arguments) throws InterruptedException {
         ServerRuntime.configure();
+        RuledProxySelector.install(ProxyRules.OF_PROCESS);
         // logback.xml on the class path belongs to the other programs in the image.
         System.setProperty("logback.configurationFile", "logback-mover.xml");
         if (arguments.length > 1) {

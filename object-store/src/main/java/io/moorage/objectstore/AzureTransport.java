@@ -96,7 +96,7 @@ record AzureTransport(BoundedClient http, Function<HttpRequest, Limits> limits) 
                 proxy(request.getUrl().getHost()));
     }
 
-    /** Returns the proxy that the library's own clients take from system properties or HTTPS_PROXY. */
+    /** Returns the proxy that the library's own clients take from system properties. */
     private static Optional<HttpProxy> proxy(String host) {
         return Optional.ofNullable(ProxyOptions.fromConfiguration(Configuration.getGlobalConfiguration(), true))
                 .filter(proxy -> proxy.getNonProxyHosts() == null || !host.matches("(?i)" + proxy.getNonProxyHosts()))

@@ -10,6 +10,8 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.moorage.crds.Moorage;
 import io.moorage.operator.common.KubernetesPatience;
 import io.moorage.protocol.ServerRuntime;
+import io.moorage.protocol.http.ProxyRules;
+import io.moorage.protocol.http.RuledProxySelector;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -36,6 +38,7 @@ public final class OperatorMain {
 
     public static void main(String[] arguments) throws InterruptedException {
         ServerRuntime.configure();
+        RuledProxySelector.install(ProxyRules.OF_PROCESS);
         OperatorConfig config;
         try {
             config = OperatorConfig.of(System.getenv());

@@ -3,6 +3,7 @@ package io.moorage.protocol;
 import com.google.common.collect.MapMaker;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.ProxyDetector;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -13,6 +14,9 @@ import java.util.logging.Logger;
 public final class NodeConnections {
     /** The former address of a pod does not answer at all. */
     public static final int CONNECT_TIMEOUT_MS = 3000;
+
+    /** gRPC would otherwise send calls inside the cluster to the proxy that is meant for outside services. */
+    public static final ProxyDetector NO_PROXY = address -> null;
 
     /** Of gRPC and of its copy in Ratis. java.util.logging forgets the level of a logger without a strong reference. */
     private static final List<Logger> GRPC_LOGS =

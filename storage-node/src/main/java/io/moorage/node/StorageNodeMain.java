@@ -13,6 +13,7 @@ import io.moorage.protocol.tls.MetricsServer;
 import io.netty.util.ResourceLeakDetector;
 import java.io.IOException;
 import java.net.BindException;
+import java.net.ProxySelector;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import org.slf4j.Logger;
@@ -37,6 +38,8 @@ public final class StorageNodeMain {
 
     public static void main(String[] arguments) throws InterruptedException {
         ServerRuntime.configure();
+        // A storage node calls only its peers, and Ratis has no setting that keeps its gRPC away from a proxy.
+        ProxySelector.setDefault(ProxySelector.of(null));
         if (arguments.length > 1) {
             System.err.println("usage: storage-node [CONFIG.yaml]");
             System.exit(EXIT_USAGE);

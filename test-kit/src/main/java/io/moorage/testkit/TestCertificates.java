@@ -32,6 +32,9 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
  * {@link io.moorage.protocol.tls.TlsIdentity} reads. Thread-safe.
  */
 public final class TestCertificates {
+    /** A further name in each certificate, for calls through a proxy. */
+    public static final String OUTSIDE_HOST = "outside.invalid";
+
     private static final X500Principal CA_NAME = new X500Principal("CN=test-ca");
     private static final AtomicLong SERIAL_NUMBERS = new AtomicLong(1);
 
@@ -66,6 +69,7 @@ public final class TestCertificates {
         KeyPair pair = newKey();
         GeneralName[] names = {
             new GeneralName(GeneralName.dNSName, "localhost"),
+            new GeneralName(GeneralName.dNSName, OUTSIDE_HOST),
             new GeneralName(GeneralName.iPAddress, "127.0.0.1"),
             new GeneralName(GeneralName.uniformResourceIdentifier, uri)
         };

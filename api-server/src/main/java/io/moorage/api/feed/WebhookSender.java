@@ -9,6 +9,7 @@ import io.moorage.protocol.http.BoundedClient;
 import io.moorage.protocol.http.BoundedRequest;
 import io.moorage.protocol.http.BoundedRequest.Body;
 import io.moorage.protocol.http.BoundedRequest.Limits;
+import io.moorage.protocol.http.ProxyRules;
 import io.moorage.protocol.v1.Change;
 import java.io.IOException;
 import java.net.URI;
@@ -37,7 +38,18 @@ final class WebhookSender implements AutoCloseable {
     /** Follows no redirect, which could lead to an address that is refused. */
     private final BoundedClient http;
 
+    private final BoundedClient proxied;
+    private final ReceiverAddresses addresses;
+    private final ProxyRules proxies;
+
     WebhookSender(ReceiverAddresses addresses) {
+        this(addresses, ProxyRules.OF_PROCESS);
+    }
+
+    WebhookSender(ReceiverAddresses addresses, ProxyRules proxies) {
+        this.addresses = addresses;
+        this.proxies = proxies;
+        this.proxied = BoundedClient.following(proxies);
         this.http = BoundedClient.restrictedTo(addresses::resolve, CONNECTIONS);
     }
 
@@ -74,13 +86,26 @@ final class WebhookSender implements AutoCloseable {
                     .put("X-Moorage-Timestamp", timestamp)
                     .put("X-Moorage-Signature", "sha256=" + sign(receiver.secret(), timestamp, body))
                     .build();
-            int status = http.prepare(new BoundedRequest(
-                            "POST", URI.create(receiver.url()), headers, Optional.of(Body.of(body)), LIMITS))
+            URI url = URI.create(receiver.url());
+            int status = clientFor(url).prepare(new BoundedRequest(
+                            "POST", url, headers, Optional.of(Body.of(body)), LIMITS))
                     .sendForStatus();
             return status >= 200 && status < 300 ? "" : "the receiver answered with status " + status;
         } catch (IOException e) {
             return "cannot reach the receiver: " + Reasons.of(e);
         }
+    }
+
+    /**
+     * A proxy resolves the host again, and may get an address that is refused here. With HTTPS, a server at that address cannot prove the
+     * name, and so gets no request. Plain HTTP has no such check, and therefore uses no proxy.
+     */
+    private BoundedClient clientFor(URI url) throws IOException {
+        if (!"https".equalsIgnoreCase(url.getScheme()) || url.getHost() == null || proxies.proxyFor(url).isEmpty()) {
+            return http;
+        }
+        addresses.resolve(url.getHost());
+        return proxied;
     }
 
     private static Map<String, Object> body(String volume, String name, Webhook webhook, List<Change> changes) {
@@ -102,5 +127,6 @@ final class WebhookSender implements AutoCloseable {
     @Override
     public void close() {
         http.close();
+        proxied.close();
     }
 }

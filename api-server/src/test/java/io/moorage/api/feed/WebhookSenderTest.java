@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
 import io.moorage.api.config.IpRange;
+import io.moorage.protocol.http.ProxyRules;
 import io.moorage.protocol.v1.Change;
 import io.moorage.testkit.EndlessServer;
+import io.moorage.testkit.ScriptedServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -42,6 +45,21 @@ class WebhookSenderTest {
     @AfterEach
     void stop() {
         receiver.stop(0);
+    }
+
+    @Test
+    void proxyIsAskedOnlyForAllowedReceivers() throws Exception {
+        for (boolean isAllowed : List.of(true, false)) {
+            ReceiverAddresses addresses = new ReceiverAddresses(
+                    isAllowed ? List.of(IpRange.parse("127.0.0.1").orElseThrow()) : List.of(),
+                    host -> new InetAddress[] {InetAddress.getByName("127.0.0.1")});
+            try (ScriptedServer proxy = new ScriptedServer();
+                    WebhookSender proxied = new WebhookSender(addresses, new ProxyRules(Map.of("HTTPS_PROXY", proxy.endpoint())))) {
+                NotificationTarget target = new NotificationTarget("https://hook.invalid:" + proxy.port(), "secret");
+                assertThat(proxied.send("photos", "hook", target, "1", Map.of())).contains(isAllowed ? "404" : "webhooks.allow");
+                assertThat(proxy.requests).hasSize(isAllowed ? 1 : 0);
+            }
+        }
     }
 
     @Test

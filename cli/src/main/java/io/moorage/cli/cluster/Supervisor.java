@@ -12,6 +12,8 @@ import io.moorage.protocol.NodeConnections;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.ServerRuntime;
 import io.moorage.protocol.config.Documents;
+import io.moorage.protocol.http.ProxyRules;
+import io.moorage.protocol.http.RuledProxySelector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -101,6 +103,7 @@ public final class Supervisor implements AutoCloseable {
      */
     public static void main(String[] arguments) throws InterruptedException {
         ServerRuntime.configure();
+        RuledProxySelector.install(ProxyRules.OF_PROCESS);
         NodeConnections.hideResolverWarnings();
         if (arguments.length != 1) {
             System.err.println("usage: supervisor DIRECTORY");

@@ -36,6 +36,8 @@ import io.moorage.protocol.Reasons;
 import io.moorage.protocol.ServerRuntime;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.config.Documents;
+import io.moorage.protocol.http.ProxyRules;
+import io.moorage.protocol.http.RuledProxySelector;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Role;
 import java.io.Closeable;
@@ -133,6 +135,7 @@ public final class ServedCluster {
             throws IOException, InterruptedException {
         ServeLogging.install();
         ServerRuntime.configure();
+        RuledProxySelector.install(ProxyRules.OF_PROCESS);
         ServeSettings settings = ServeSettings.parse(directory, options, session.environment());
         settings.warnings().forEach(session::warn);
         try (Closeable lock = ServeDirectory.lock(settings)) {

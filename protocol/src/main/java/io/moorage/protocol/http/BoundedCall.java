@@ -7,6 +7,7 @@ import io.moorage.protocol.Reasons;
 import io.moorage.protocol.http.BoundedClient.PeerLimitException;
 import io.moorage.protocol.http.BoundedClient.Reply;
 import io.moorage.protocol.http.BoundedRequest.Body;
+import io.moorage.protocol.http.BoundedRequest.HttpProxy;
 import io.moorage.protocol.http.BoundedRequest.Limits;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
@@ -15,6 +16,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -56,6 +58,7 @@ public final class BoundedCall {
 
     private final CloseableHttpClient http;
     private final BoundedRequest request;
+    private final ProxyChoice proxies;
     private final Limits limits;
     private final Runnable afterwards;
     private final HttpUriRequestBase message;
@@ -66,7 +69,13 @@ public final class BoundedCall {
         byte[] read(int status, HttpEntity entity) throws IOException;
     }
 
-    BoundedCall(CloseableHttpClient http, BoundedRequest request, Runnable afterwards) {
+    /** Returns the proxy of a request; empty leaves the choice to the client's route planner. */
+    interface ProxyChoice {
+        Optional<HttpProxy> of(BoundedRequest request) throws IOException;
+    }
+
+    BoundedCall(CloseableHttpClient http, BoundedRequest request, ProxyChoice proxies, Runnable afterwards) {
+        this.proxies = proxies;
         this.http = http;
         this.request = request;
         this.limits = request.limits();
@@ -151,7 +160,7 @@ public final class BoundedCall {
     }
 
     @SuppressWarnings("deprecation") // The replacement of setConnectTimeout applies to a whole client.
-    private HttpClientContext compose() {
+    private HttpClientContext compose() throws IOException {
         request.headers().forEach(message::addHeader);
         message.removeHeaders(HttpHeaders.CONTENT_LENGTH);
         request.body()
@@ -165,7 +174,7 @@ public final class BoundedCall {
                 .setAuthenticationEnabled(false)
                 // Some proxies refuse the offer to upgrade plain HTTP to TLS.
                 .setProtocolUpgradeEnabled(false);
-        request.proxy().ifPresent(proxy -> {
+        proxies.of(request).ifPresent(proxy -> {
             config.setProxy(new HttpHost(proxy.host(), proxy.port()))
                     .setAuthenticationEnabled(!proxy.user().isEmpty());
             context.setCredentialsProvider(CredentialsProviderBuilder.create()

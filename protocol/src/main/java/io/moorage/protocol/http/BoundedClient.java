@@ -2,6 +2,7 @@ package io.moorage.protocol.http;
 
 import com.google.common.base.Suppliers;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.http.BoundedCall.ProxyChoice;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -82,33 +83,42 @@ public final class BoundedClient implements AutoCloseable {
     /** Made at its first use: setting up TLS would delay the start of every server. */
     private final Supplier<Pool> pool;
 
+    private final ProxyChoice proxies;
     private final AtomicBoolean isSweepDue = new AtomicBoolean();
     private volatile boolean wasUsed;
 
-    private BoundedClient(Supplier<Pool> pool) {
+    private BoundedClient(ProxyChoice proxies, Supplier<Pool> pool) {
+        this.proxies = proxies;
         this.pool = Suppliers.memoize(pool::get);
     }
 
-    /** Returns a client that trusts the JDK's CAs, and uses the proxy of its system properties. */
+    /** Returns a client that trusts the JDK's CAs, and uses the proxy of the {@link ProxyRules} or of Java's options. */
     public static BoundedClient create() {
-        return withSystemProxy(SSLContexts::createSystemDefault);
+        return following(ProxyRules.OF_PROCESS);
     }
 
-    /** Like {@link #create}, with other CAs. */
-    public static BoundedClient trusting(SSLContext tls) {
-        return withSystemProxy(() -> tls);
-    }
-
-    private static BoundedClient withSystemProxy(Supplier<SSLContext> tls) {
+    private static BoundedClient create(Supplier<SSLContext> tls, ProxyRules rules) {
         // Calls block, so the callers' threads limit the connections.
-        return new BoundedClient(() ->
-                newPool(tls.get(), InetAddress::getAllByName, new SystemDefaultRoutePlanner(null), Integer.MAX_VALUE));
+        return new BoundedClient(
+                request -> rules.proxyFor(request.uri()).or(() -> request.proxy().filter(proxy -> !rules.isDirect(request.uri()))),
+                () -> newPool(tls.get(), InetAddress::getAllByName, new SystemDefaultRoutePlanner(null), Integer.MAX_VALUE));
+    }
+
+    /** Like {@link #create()}, with other CAs. */
+    public static BoundedClient trusting(SSLContext tls) {
+        return create(() -> tls, ProxyRules.OF_PROCESS);
     }
 
     /** Returns a client that trusts the JDK's CAs, uses no proxy, and connects only to the addresses that a resolver gives. */
     public static BoundedClient restrictedTo(Resolver resolver, int maxConnections) {
         return new BoundedClient(
+                request -> Optional.empty(),
                 () -> newPool(SSLContexts.createDefault(), resolver, new DefaultRoutePlanner(null), maxConnections));
+    }
+
+    /** Returns a client that trusts the JDK's CAs, and follows other rules than those of this process. */
+    public static BoundedClient following(ProxyRules rules) {
+        return create(SSLContexts::createSystemDefault, rules);
     }
 
     private static Pool newPool(SSLContext tls, Resolver resolver, HttpRoutePlanner routes, int maxConnections) {
@@ -145,7 +155,7 @@ public final class BoundedClient implements AutoCloseable {
     /** Returns a call that has not started. */
     public BoundedCall prepare(BoundedRequest request) {
         wasUsed = true;
-        return new BoundedCall(pool.get().http(), request, this::scheduleSweep);
+        return new BoundedCall(pool.get().http(), request, proxies, this::scheduleSweep);
     }
 
     private void scheduleSweep() {

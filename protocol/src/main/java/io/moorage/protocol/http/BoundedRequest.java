@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
  * A request of a {@link BoundedClient}.
  *
  * @param headers a Content-Length among them is ignored
- * @param proxy replaces the one that the client would choose
+ * @param proxy is used if the {@link ProxyRules} neither name a proxy for the URL nor forbid one
  */
 @NullMarked
 public record BoundedRequest(
