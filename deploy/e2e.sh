@@ -6,7 +6,7 @@
 #
 #   E2E_IMAGE=localhost/moorage:dev deploy/e2e.sh
 #
-# e2e/common.sh says what it needs, and has more settings.
+# e2e/common.sh says what it needs, and has more settings. This test also needs a JDK, for ./moorage.
 #   E2E_FORMER_IMAGE   if set, e2e/upgrade.sh runs first
 #   E2E_CSI            false: leave out e2e/csi.sh, which needs privileged pods and /dev/fuse; true
 #   E2E_HELM           false: leave out e2e/helm.sh, which needs Helm 4; true
@@ -144,6 +144,14 @@ in_client 'cat /work/ledger.again >>/work/ledger'
 wait_for "$patience" "the cluster has recovered" settled 3
 wait_for 60 "the volume has recovered" volume_complete photos 3
 verify
+
+step "a support bundle has the logs of all parts, and no secret"
+"$home/moorage" support-bundle "$work/bundle.zip" --namespace "$namespace" --operator-namespace "$system"
+mkdir "$work/bundle"
+(cd "$work/bundle" && jar --extract --file ../bundle.zip)
+ls "$work"/bundle/logs/*.{storage-node,api-server,mover,operator}.log "$work"/bundle/resources/{volumes,events}.json >/dev/null
+k get secret client --output json | jq --raw-output '.data.secretAccessKey | ., @base64d' >"$work/secrets"
+if grep -rlF -e 'PRIVATE KEY' -f "$work/secrets" "$work/bundle"; then die "the bundle has a secret"; fi
 
 step "lose a pod and its disk"
 lost=$SECONDS

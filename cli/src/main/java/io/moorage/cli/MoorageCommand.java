@@ -26,6 +26,7 @@ import io.moorage.cli.commands.ServerCommand;
 import io.moorage.cli.commands.ShareCommand;
 import io.moorage.cli.commands.SnapshotCommands;
 import io.moorage.cli.commands.StatusCommand;
+import io.moorage.cli.commands.SupportBundleCommand;
 import io.moorage.cli.commands.SyncCommand;
 import io.moorage.cli.commands.UnmountCommand;
 import io.moorage.cli.commands.UpCommand;
@@ -89,6 +90,7 @@ public final class MoorageCommand extends CliCommand {
             JobsCommand.class,
             BusiestCommand.class,
             LogsCommand.class,
+            SupportBundleCommand.class,
             NodeCommands.class,
             VolumeCommands.class,
             SnapshotCommands.class,

@@ -12,6 +12,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.crds.StorageCluster;
 import io.moorage.it.s3.S3Clients;
+import io.moorage.testkit.TestFiles;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -21,6 +22,7 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.PathMatcher;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -70,6 +72,30 @@ class ServeIT {
                 .statusCode();
     }
 
+    /** Stores a file, and returns its content followed by all secret values of the server. */
+    private List<String> storeSecrets() throws Exception {
+        List<String> secrets = new ArrayList<>(List.of("the content of a diary"));
+        server.moorage(0, "put", Files.writeString(directory.resolve("diary"), secrets.get(0)).toString(), "assets:diary");
+        try (KubernetesClient kubernetes = server.kubernetes()) {
+            kubernetes.secrets().list().getItems().forEach(secret -> secret.getData().forEach((name, value) -> {
+                if (!name.matches("(?i).*(crt|endpoint|keyId)")) {
+                    secrets.add(value);
+                    secrets.add(new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8).strip());
+                }
+            }));
+        }
+        assertThat(secrets).contains("first \"secret\"").anyMatch(secret -> secret.contains("PRIVATE KEY"));
+        return secrets;
+    }
+
+    private Map<String, String> supportBundle(String name, List<String> secrets) throws Exception {
+        server.moorage(0, "support-bundle", directory.resolve(name).toString());
+        Map<String, String> entries = TestFiles.unzip(directory.resolve(name));
+        assertThat(entries).containsKeys("command.json", "resources/Volume.json", "resources/Event.json", "logs/serve.log");
+        assertThat(secrets).noneMatch(entries.toString()::contains);
+        return entries;
+    }
+
     @Test
     void theComposeFileServesItsBucketsAndChangedValuesTakeEffect() throws Exception {
         JsonNode service = new YAMLMapper()
@@ -108,8 +134,13 @@ class ServeIT {
         assertThat(new ServeProcess(directory.resolve("data/..")).launch().waitFor())
                 .isEqualTo(4);
         assertThat(server.output()).contains("`moorage serve` is running in");
+        List<String> secrets = storeSecrets();
+        assertThat(supportBundle("running.zip", secrets)).containsKey("api/health.json").containsEntry("missing.txt", "");
         assertThat(server.stop()).isZero();
         server.moorage(1, "ready");
+        // As if a library had logged them. The first is a file's content, which a bundle cannot know.
+        Files.write(server.data.resolve("run/serve.log"), secrets.subList(1, secrets.size()), StandardOpenOption.APPEND);
+        assertThat(supportBundle("stopped.zip", secrets).get("missing.txt")).contains("findings", "is not running");
 
         server.environment.keySet().removeAll(List.of("MOORAGE_ACCESS_KEY", "MOORAGE_SECRET_KEY"));
         server.environment.put("MINIO_ROOT_USER", "minio");

@@ -8,7 +8,13 @@ import io.moorage.protocol.v1.EntryChange;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 
 /** Reproducible file content, and whole files to and from a volume in one call. */
 public final class TestFiles {
@@ -45,5 +51,16 @@ public final class TestFiles {
             reader.transferTo(0, reader.entry().getSize(), out);
             return out.toByteArray();
         }
+    }
+
+    /** Returns the texts in a ZIP archive by their names. */
+    public static Map<String, String> unzip(Path archive) throws IOException {
+        Map<String, String> texts = new TreeMap<>();
+        try (ZipFile zip = new ZipFile(archive.toFile())) {
+            for (ZipEntry entry : zip.stream().toList()) {
+                texts.put(entry.getName(), new String(zip.getInputStream(entry).readAllBytes(), StandardCharsets.UTF_8));
+            }
+        }
+        return texts;
     }
 }

@@ -76,6 +76,15 @@ public final class ResourceStore implements AutoCloseable {
     /** Whether the files still have the wrapping key of a deleted Secret. */
     private boolean hasErasedKey;
 
+    /** Returns the readable resources of a log and its copy without changing either, and describes each damage to a listener. */
+    public static List<ObjectNode> peek(Path file, Path copy, Consumer<String> onDamage) throws IOException {
+        LogContent first = LogContent.read(file);
+        LogContent second = LogContent.read(copy);
+        first.damage().ifPresent(place -> onDamage.accept(file + " is damaged " + place));
+        second.damage().ifPresent(place -> onDamage.accept(copy + " is damaged " + place));
+        return List.copyOf(first.mergedWith(second).values());
+    }
+
     private ResourceStore(Path file, Path copy) throws IOException {
         log = new ResourceLog(file, copy);
         version = log.read(objects);

@@ -310,9 +310,9 @@ class HelmTest {
         assertThat(Platforms.refusedByAutopilot(render())).isEmpty();
         assertThat(Platforms.refusedByAutopilot(render("--set=csi.enabled=true")))
                 .containsExactly("moorage-csi-plugin", "moorage-csi-daemon");
-        assertThat(ChartTest.ROOT.resolve("docs/how-to/mount-a-volume.md"))
+        assertThat(ChartTest.ROOT.resolve("docs/how-to/run-on-kubernetes.md"))
                 .content()
-                .contains("| GKE Autopilot | refuses plugin and daemon");
+                .contains("Autopilot refuses the CSI plugin and daemon");
     }
 
     /** deploy/e2e/tutorials.sh shows that Helm prints the warning. */
