@@ -44,7 +44,8 @@ class SupportBundleTest {
         return switch (request.path().replace("/api/v1/namespaces/storage", "")) {
             case "/pods" -> Response.of(200, PODS);
             case "/events" -> Response.of(200, EVENTS);
-            case "/pods/main-node-0/log" -> Response.of(200, "sidecar".equals(request.query().get("container")) ? "hidden" : LOG);
+            case "/pods/main-node-0/log" ->
+                Response.of(200, "sidecar".equals(request.query().get("container")) ? "hidden" : LOG);
             case "/api/v1/nodes" -> Response.of(403, "");
             default -> Response.of(200, "{}");
         };
@@ -55,11 +56,15 @@ class SupportBundleTest {
         try (ScriptedServer kubernetes = new ScriptedServer()) {
             kubernetes.answers = SupportBundleTest::answer;
             assertThat(run(kubernetes, "--namespace=storage")).as("%s", said).isZero();
-            assertThat(kubernetes.requests).allMatch(request -> request.method().equals("GET") && !request.path().contains("secrets"));
+            assertThat(kubernetes.requests)
+                    .allMatch(request ->
+                            request.method().equals("GET") && !request.path().contains("secrets"));
         }
         Map<String, String> entries = entries();
         assertThat(entries).containsKeys("resources/volumes.json", "logs/main-node-0.storage-node.previous.log");
-        assertThat(entries.toString()).contains("moorage:7", "kept-annotation", "kept-event", "kept-line").doesNotContain("hidden");
+        assertThat(entries.toString())
+                .contains("moorage:7", "kept-annotation", "kept-event", "kept-line")
+                .doesNotContain("hidden");
         assertThat(List.of(entries.get("missing.txt"), said.toString(StandardCharsets.UTF_8)))
                 .allSatisfy(text -> assertThat(text).contains("kubernetes/nodes", "moorage-system", "--api"));
     }
@@ -89,7 +94,9 @@ class SupportBundleTest {
         return MoorageCommand.run(
                 new Console(InputStream.nullInputStream(), out, out, false),
                 Map.of("KUBECONFIG", kubeconfig.toString(), "MOORAGE_DATA", directory.toString()),
-                "support-bundle", option, directory.resolve("bundle.zip").toString());
+                "support-bundle",
+                option,
+                directory.resolve("bundle.zip").toString());
     }
 
     private Map<String, String> entries() throws IOException {

@@ -102,14 +102,13 @@ public final class Moorage {
     public static KubernetesClientBuilder clientBuilder(boolean findsKinds) {
         return new KubernetesClientBuilder()
                 .withKubernetesSerialization(ResourceJson.serialization(findsKinds))
-                .withHttpClientBuilderConsumer(
-                        http -> {
- http.addOrReplaceInterceptor("ascii-watches", new AsciiWatches());
- if (System.getenv("KUBERNETES_SERVICE_HOST") != null) {
- // In a pod, HTTPS_PROXY is for outside services, but Fabric8 would use it too.
- http.proxyType(ProxyType.DIRECT).proxyAddress(null).proxyAuthorization(null);
- }
- });
+                .withHttpClientBuilderConsumer(http -> {
+                    http.addOrReplaceInterceptor("ascii-watches", new AsciiWatches());
+                    if (System.getenv("KUBERNETES_SERVICE_HOST") != null) {
+                        // In a pod, HTTPS_PROXY is for outside services, but Fabric8 would use it too.
+                        http.proxyType(ProxyType.DIRECT).proxyAddress(null).proxyAuthorization(null);
+                    }
+                });
     }
 
     /** Whether a condition Ready says that requests are served. Users must be able to rescue and delete files while others are lost. */

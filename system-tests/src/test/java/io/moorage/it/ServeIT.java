@@ -75,14 +75,22 @@ class ServeIT {
     /** Stores a file, and returns its content followed by all secret values of the server. */
     private List<String> storeSecrets() throws Exception {
         List<String> secrets = new ArrayList<>(List.of("the content of a diary"));
-        server.moorage(0, "put", Files.writeString(directory.resolve("diary"), secrets.get(0)).toString(), "assets:diary");
+        server.moorage(
+                0,
+                "put",
+                Files.writeString(directory.resolve("diary"), secrets.get(0)).toString(),
+                "assets:diary");
         try (KubernetesClient kubernetes = server.kubernetes()) {
-            kubernetes.secrets().list().getItems().forEach(secret -> secret.getData().forEach((name, value) -> {
-                if (!name.matches("(?i).*(crt|endpoint|keyId)")) {
-                    secrets.add(value);
-                    secrets.add(new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8).strip());
-                }
-            }));
+            kubernetes
+                    .secrets()
+                    .list()
+                    .getItems()
+                    .forEach(secret -> secret.getData().forEach((name, value) -> {
+                        if (!name.matches("(?i).*(crt|endpoint|keyId)")) {
+                            secrets.add(value);
+                            secrets.add(new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8).strip());
+                        }
+                    }));
         }
         assertThat(secrets).contains("first \"secret\"").anyMatch(secret -> secret.contains("PRIVATE KEY"));
         return secrets;
@@ -91,7 +99,8 @@ class ServeIT {
     private Map<String, String> supportBundle(String name, List<String> secrets) throws Exception {
         server.moorage(0, "support-bundle", directory.resolve(name).toString());
         Map<String, String> entries = TestFiles.unzip(directory.resolve(name));
-        assertThat(entries).containsKeys("command.json", "resources/Volume.json", "resources/Event.json", "logs/serve.log");
+        assertThat(entries)
+                .containsKeys("command.json", "resources/Volume.json", "resources/Event.json", "logs/serve.log");
         assertThat(secrets).noneMatch(entries.toString()::contains);
         return entries;
     }
@@ -135,11 +144,14 @@ class ServeIT {
                 .isEqualTo(4);
         assertThat(server.output()).contains("`moorage serve` is running in");
         List<String> secrets = storeSecrets();
-        assertThat(supportBundle("running.zip", secrets)).containsKey("api/health.json").containsEntry("missing.txt", "");
+        assertThat(supportBundle("running.zip", secrets))
+                .containsKey("api/health.json")
+                .containsEntry("missing.txt", "");
         assertThat(server.stop()).isZero();
         server.moorage(1, "ready");
         // As if a library had logged them. The first is a file's content, which a bundle cannot know.
-        Files.write(server.data.resolve("run/serve.log"), secrets.subList(1, secrets.size()), StandardOpenOption.APPEND);
+        Files.write(
+                server.data.resolve("run/serve.log"), secrets.subList(1, secrets.size()), StandardOpenOption.APPEND);
         assertThat(supportBundle("stopped.zip", secrets).get("missing.txt")).contains("findings", "is not running");
 
         server.environment.keySet().removeAll(List.of("MOORAGE_ACCESS_KEY", "MOORAGE_SECRET_KEY"));

@@ -208,7 +208,9 @@ class BoundedClientTest {
             String url = server.issuer().url() + TestIssuer.DISCOVERY;
             assertThat(trusting.prepare(request(url, LIMITS)).send().status()).isEqualTo(200);
             assertThatThrownBy(get(url, LIMITS)::send).isInstanceOf(SSLHandshakeException.class);
-            assertThat(getThroughTunnel(trusting, url, TestCertificates.OUTSIDE_HOST).status()).isEqualTo(200);
+            assertThat(getThroughTunnel(trusting, url, TestCertificates.OUTSIDE_HOST)
+                            .status())
+                    .isEqualTo(200);
             assertThatThrownBy(() -> getThroughTunnel(trusting, url, "other.invalid"))
                     .isInstanceOf(SSLHandshakeException.class)
                     .hasMessageContaining("other.invalid");

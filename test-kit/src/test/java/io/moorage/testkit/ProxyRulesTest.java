@@ -53,8 +53,13 @@ class ProxyRulesTest {
             https://[::1]                         | ''                    | false
             """)
     void onlyOutsideCallsUseTheProxy(URI url, String exceptions, boolean isProxied) throws IOException {
-        ProxyRules rules = new ProxyRules(
-                Map.of("https_proxy", "proxy.invalid:3128", "NO_PROXY", exceptions, "KUBERNETES_SERVICE_HOST", "198.51.100.1"));
+        ProxyRules rules = new ProxyRules(Map.of(
+                "https_proxy",
+                "proxy.invalid:3128",
+                "NO_PROXY",
+                exceptions,
+                "KUBERNETES_SERVICE_HOST",
+                "198.51.100.1"));
         assertThat(rules.proxyFor(url).isPresent()).isEqualTo(isProxied);
     }
 
@@ -67,17 +72,17 @@ class ProxyRulesTest {
     }
 
     @Test
-    void clientAsksForATunnelWithThePassword() throws IOException {
+    void proxyGetsThePasswordAndItsRefusalIsNotTheStoresAnswer() throws IOException {
         Duration time = Duration.ofMinutes(1);
         try (ScriptedServer proxy = new ScriptedServer();
                 BoundedClient client = BoundedClient.following(
                         new ProxyRules(Map.of("HTTPS_PROXY", "http://ann:s%65cret@127.0.0.1:" + proxy.port())))) {
             proxy.answers = request -> request.header("Proxy-Authorization").equals("Basic YW5uOnNlY3JldA==")
-                    ? Response.of(403, "")
+                    ? Response.of(404, "")
                     : Response.of(407, "").with("Proxy-Authenticate", "Basic realm=\"proxy\"");
             BoundedRequest request = new BoundedRequest(
                     "GET", OUTSIDE, ImmutableListMultimap.of(), Optional.empty(), new Limits(time, time, time, 0, 100));
-            assertThat(client.prepare(request).sendForStatus()).isEqualTo(403);
+            assertThatThrownBy(client.prepare(request)::send).hasMessageContainingAll("the proxy", "status 404");
             assertThat(proxy.requests).allMatch(seen -> seen.method().equals("CONNECT"));
         }
     }
@@ -90,7 +95,8 @@ class ProxyRulesTest {
             assertThat(ProxySelector.getDefault().select(OUTSIDE))
                     .map(Proxy::address)
                     .containsExactly(InetSocketAddress.createUnresolved("proxy.invalid", 3128));
-            assertThat(ProxySelector.getDefault().select(URI.create("https://main-api.storage.svc"))).containsExactly(Proxy.NO_PROXY);
+            assertThat(ProxySelector.getDefault().select(URI.create("https://main-api.storage.svc")))
+                    .containsExactly(Proxy.NO_PROXY);
         } finally {
             ProxySelector.setDefault(usual);
             Authenticator.setDefault(null);

@@ -47,7 +47,8 @@ public final class MoverClient implements AutoCloseable {
         this.address = address;
         this.channel = InProcess.isAddress(address)
                 ? InProcess.channel(address).build()
-                : NettyChannelBuilder.forTarget(address, TlsIdentity.credentialsFor(PeerRole.MOVER, identity)).proxyDetector(NodeConnections.NO_PROXY)
+                : NettyChannelBuilder.forTarget(address, TlsIdentity.credentialsFor(PeerRole.MOVER, identity))
+                        .proxyDetector(NodeConnections.NO_PROXY)
                         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, NodeConnections.CONNECT_TIMEOUT_MS)
                         .keepAliveTime(10, TimeUnit.SECONDS)
                         .keepAliveTimeout(5, TimeUnit.SECONDS)

@@ -87,8 +87,8 @@ final class WebhookSender implements AutoCloseable {
                     .put("X-Moorage-Signature", "sha256=" + sign(receiver.secret(), timestamp, body))
                     .build();
             URI url = URI.create(receiver.url());
-            int status = clientFor(url).prepare(new BoundedRequest(
-                            "POST", url, headers, Optional.of(Body.of(body)), LIMITS))
+            int status = clientFor(url)
+                    .prepare(new BoundedRequest("POST", url, headers, Optional.of(Body.of(body)), LIMITS))
                     .sendForStatus();
             return status >= 200 && status < 300 ? "" : "the receiver answered with status " + status;
         } catch (IOException e) {
@@ -101,7 +101,9 @@ final class WebhookSender implements AutoCloseable {
      * name, and so gets no request. Plain HTTP has no such check, and therefore uses no proxy.
      */
     private BoundedClient clientFor(URI url) throws IOException {
-        if (!"https".equalsIgnoreCase(url.getScheme()) || url.getHost() == null || proxies.proxyFor(url).isEmpty()) {
+        if (!"https".equalsIgnoreCase(url.getScheme())
+                || url.getHost() == null
+                || proxies.proxyFor(url).isEmpty()) {
             return http;
         }
         addresses.resolve(url.getHost());

@@ -54,9 +54,11 @@ class WebhookSenderTest {
                     isAllowed ? List.of(IpRange.parse("127.0.0.1").orElseThrow()) : List.of(),
                     host -> new InetAddress[] {InetAddress.getByName("127.0.0.1")});
             try (ScriptedServer proxy = new ScriptedServer();
-                    WebhookSender proxied = new WebhookSender(addresses, new ProxyRules(Map.of("HTTPS_PROXY", proxy.endpoint())))) {
+                    WebhookSender proxied =
+                            new WebhookSender(addresses, new ProxyRules(Map.of("HTTPS_PROXY", proxy.endpoint())))) {
                 NotificationTarget target = new NotificationTarget("https://hook.invalid:" + proxy.port(), "secret");
-                assertThat(proxied.send("photos", "hook", target, "1", Map.of())).contains(isAllowed ? "404" : "webhooks.allow");
+                assertThat(proxied.send("photos", "hook", target, "1", Map.of()))
+                        .contains(isAllowed ? "404" : "webhooks.allow");
                 assertThat(proxy.requests).hasSize(isAllowed ? 1 : 0);
             }
         }

@@ -37,13 +37,23 @@ import picocli.CommandLine.Parameters;
 public final class SupportBundleCommand extends CliCommand {
     private static final String FINDINGS = "findings of the API server";
 
-    @Parameters(paramLabel = "FILE", arity = "0..1", description = "archive to create (default: moorage-support-TIME.zip)")
+    @Parameters(
+            paramLabel = "FILE",
+            arity = "0..1",
+            description = "archive to create (default: moorage-support-TIME.zip)")
     private @Nullable Path file;
 
-    @Option(names = "--namespace", paramLabel = "NAME", description = "collect from this namespace of the Kubernetes that kubectl uses, instead of the local cluster")
+    @Option(
+            names = "--namespace",
+            paramLabel = "NAME",
+            description =
+                    "collect from this namespace of the Kubernetes that kubectl uses, instead of the local cluster")
     private @Nullable String namespace;
 
-    @Option(names = "--operator-namespace", paramLabel = "NAME", description = "with --namespace: where the operator runs (default: moorage-system)")
+    @Option(
+            names = "--operator-namespace",
+            paramLabel = "NAME",
+            description = "with --namespace: where the operator runs (default: moorage-system)")
     private @Nullable String operatorNamespace;
 
     @Override
@@ -63,8 +73,19 @@ public final class SupportBundleCommand extends CliCommand {
         partial.toFile().deleteOnExit();
         SupportBundle bundle = new SupportBundle(Files.newOutputStream(partial));
         try (bundle) {
-            bundle.addJson("command", Map.of("time", now, "version", BuildVersion.CURRENT, "java", Runtime.version().toString(),
-                    "system", Stream.of("os.name", "os.version", "os.arch").map(System::getProperty).toList()));
+            bundle.addJson(
+                    "command",
+                    Map.of(
+                            "time",
+                            now,
+                            "version",
+                            BuildVersion.CURRENT,
+                            "java",
+                            Runtime.version().toString(),
+                            "system",
+                            Stream.of("os.name", "os.version", "os.arch")
+                                    .map(System::getProperty)
+                                    .toList()));
             addResourcesAndLogs(bundle);
             addReports(bundle);
         }
@@ -80,14 +101,18 @@ public final class SupportBundleCommand extends CliCommand {
         checkName("--namespace", namespace);
         checkName("--operator-namespace", operatorNamespace);
         if (namespace == null && operatorNamespace != null) {
-            throw Failure.usage("--operator-namespace needs --namespace, which names the namespace of the StorageCluster");
+            throw Failure.usage(
+                    "--operator-namespace needs --namespace, which names the namespace of the StorageCluster");
         }
         if (namespace != null && spec.findOption("--data").getValue() != null) {
-            throw Failure.usage("--data names a cluster on this machine, and --namespace one on Kubernetes; omit one of them");
+            throw Failure.usage(
+                    "--data names a cluster on this machine, and --namespace one on Kubernetes; omit one of them");
         }
         if (namespace == null && session.remoteApi().isEmpty() && !ClusterDirectory.existsIn(session.dataDirectory())) {
-            throw Failure.of(ExitCode.NOT_FOUND, "there is no cluster in " + session.dataDirectory()
-                    + "; name its directory with --data, or its namespace on Kubernetes with --namespace");
+            throw Failure.of(
+                    ExitCode.NOT_FOUND,
+                    "there is no cluster in " + session.dataDirectory()
+                            + "; name its directory with --data, or its namespace on Kubernetes with --namespace");
         }
     }
 
@@ -101,11 +126,14 @@ public final class SupportBundleCommand extends CliCommand {
         if (namespace != null) {
             String ofCluster = namespace;
             String ofOperator = operatorNamespace == null ? "moorage-system" : operatorNamespace;
-            bundle.attempt("resources, events and logs of Kubernetes", () -> KubernetesEvidence.collect(kubernetes(), ofCluster, ofOperator, bundle));
+            bundle.attempt(
+                    "resources, events and logs of Kubernetes",
+                    () -> KubernetesEvidence.collect(kubernetes(), ofCluster, ofOperator, bundle));
         } else if (session.remoteApi().isEmpty() || spec.findOption("--data").getValue() != null) {
             LocalEvidence.collect(session.dataDirectory(), bundle);
         } else {
-            bundle.noteMissing("resources, events and logs", "add --namespace for Kubernetes, or --data on the cluster's machine");
+            bundle.noteMissing(
+                    "resources, events and logs", "add --namespace for Kubernetes, or --data on the cluster's machine");
         }
     }
 
@@ -116,7 +144,8 @@ public final class SupportBundleCommand extends CliCommand {
                 .filter(Files::isRegularFile)
                 .map(path -> Config.fromKubeconfig(path.toFile()))
                 .orElseGet(() -> Config.autoConfigure(null));
-        if (config.getCurrentContext() == null && session.variable("KUBERNETES_SERVICE_HOST").isEmpty()) {
+        if (config.getCurrentContext() == null
+                && session.variable("KUBERNETES_SERVICE_HOST").isEmpty()) {
             throw new IOException("kubectl has no current context; choose one, or set KUBECONFIG");
         }
         config.setRequestTimeout((int) patience().toMillis());
@@ -144,6 +173,8 @@ public final class SupportBundleCommand extends CliCommand {
 
     private void addReport(String name, SupportBundle bundle) throws IOException {
         ApiRequest request = ApiRequest.of("GET", "/storage/" + name).maxSilence(patience());
-        bundle.addJson("api/" + name, session.client().http().retryingFor(Duration.ZERO).send(request, JsonNode.class));
+        bundle.addJson(
+                "api/" + name,
+                session.client().http().retryingFor(Duration.ZERO).send(request, JsonNode.class));
     }
 }

@@ -23,9 +23,20 @@ public final class KubernetesEvidence {
     private static final int MAX_LOG_BYTES = 16 << 20;
     private static final String CORE = "/api/v1";
     private static final String OF_CLUSTERS = Moorage.GROUP + "/cluster";
-    private static final String OF_CHART = "app.kubernetes.io/component in (operator,definitions,csi-controller,csi-plugin,csi-daemon)";
+    private static final String OF_CHART =
+            "app.kubernetes.io/component in (operator,definitions,csi-controller,csi-plugin,csi-daemon)";
     private static final Set<String> CONTAINERS = Set.of(
-            "storage-node", "api-server", "mover", "operator", "apply", "controller", "plugin", "daemon", "provisioner", "resizer", "snapshotter");
+            "storage-node",
+            "api-server",
+            "mover",
+            "operator",
+            "apply",
+            "controller",
+            "plugin",
+            "daemon",
+            "provisioner",
+            "resizer",
+            "snapshotter");
     private static final Map<String, String> API_BY_PLURAL = Map.of(
             "services", CORE,
             "persistentvolumeclaims", CORE,
@@ -43,8 +54,10 @@ public final class KubernetesEvidence {
     }
 
     /** Throws if Kubernetes does not answer at all. */
-    public static void collect(Config config, String namespace, String operatorNamespace, SupportBundle bundle) throws IOException {
-        try (KubernetesClient client = Moorage.clientBuilder(false).withConfig(config).build()) {
+    public static void collect(Config config, String namespace, String operatorNamespace, SupportBundle bundle)
+            throws IOException {
+        try (KubernetesClient client =
+                Moorage.clientBuilder(false).withConfig(config).build()) {
             KubernetesEvidence evidence = new KubernetesEvidence(client, bundle);
             bundle.addJson("kubernetes/version", JSON.readTree(evidence.get("/version")));
             evidence.add("kubernetes", CORE, "nodes", "");
@@ -64,11 +77,16 @@ public final class KubernetesEvidence {
         List<JsonNode> ours = new ArrayList<>(owners);
         ours.addAll(pods);
         API_BY_PLURAL.forEach((plural, api) -> ours.addAll(add(folder, api + scope, plural, selector)));
-        bundle.attempt(folder + "/events", () -> bundle.addJson(folder + "/events", list(CORE + scope + "/events", "").stream()
-                .filter(event -> ours.stream().anyMatch(object -> concerns(event, object)))
-                .toList()));
+        bundle.attempt(
+                folder + "/events",
+                () -> bundle.addJson(
+                        folder + "/events",
+                        list(CORE + scope + "/events", "").stream()
+                                .filter(event -> ours.stream().anyMatch(object -> concerns(event, object)))
+                                .toList()));
         if (pods.isEmpty()) {
-            bundle.noteMissing("logs in the namespace " + namespace, "no pod with the label " + selector + " was found");
+            bundle.noteMissing(
+                    "logs in the namespace " + namespace, "no pod with the label " + selector + " was found");
         }
         pods.forEach(pod -> addLogs(CORE + scope, pod));
     }
@@ -88,7 +106,8 @@ public final class KubernetesEvidence {
         for (JsonNode status : pod.at("/status/containerStatuses")) {
             String container = status.path("name").asText();
             if (CONTAINERS.contains(container)) {
-                String path = api + "/pods/" + podName + "/log?container=" + container + "&tailLines=" + SupportBundle.LOG_LINES + "&limitBytes=" + MAX_LOG_BYTES;
+                String path = api + "/pods/" + podName + "/log?container=" + container + "&tailLines="
+                        + SupportBundle.LOG_LINES + "&limitBytes=" + MAX_LOG_BYTES;
                 addLog(podName + "." + container + ".log", path);
                 if (status.path("restartCount").asInt() > 0) {
                     addLog(podName + "." + container + ".previous.log", path + "&previous=true");
@@ -111,7 +130,8 @@ public final class KubernetesEvidence {
     }
 
     private List<JsonNode> list(String path, String selector) throws IOException {
-        JsonNode page = JSON.readTree(get(path + "?limit=" + MAX_ITEMS + "&labelSelector=" + ApiRequest.encode(selector)));
+        JsonNode page =
+                JSON.readTree(get(path + "?limit=" + MAX_ITEMS + "&labelSelector=" + ApiRequest.encode(selector)));
         if (!page.at("/metadata/continue").asText().isEmpty()) {
             bundle.noteMissing("the rest of " + path, "there are more than " + MAX_ITEMS);
         }
@@ -119,6 +139,7 @@ public final class KubernetesEvidence {
     }
 
     private String get(String path) throws IOException {
-        return Optional.ofNullable(kubernetes.raw(path)).orElseThrow(() -> new IOException("Kubernetes has no " + path.replaceFirst("\\?.*", "")));
+        return Optional.ofNullable(kubernetes.raw(path))
+                .orElseThrow(() -> new IOException("Kubernetes has no " + path.replaceFirst("\\?.*", "")));
     }
 }

@@ -20,7 +20,8 @@ import org.jspecify.annotations.NullMarked;
 /** Collects resources, events and logs of {@code moorage up} or {@code moorage serve} from their files, so no process needs to run. */
 @NullMarked
 public final class LocalEvidence {
-    private static final Set<String> KINDS = Set.of("Event", "Pod", "StatefulSet", "Deployment", "PersistentVolumeClaim");
+    private static final Set<String> KINDS =
+            Set.of("Event", "Pod", "StatefulSet", "Deployment", "PersistentVolumeClaim");
 
     /** Leaves out the audit log, and foreign files in a directory of logs that the user has chosen. */
     private static final Pattern LOG = Pattern.compile("(serve|supervisor|.+-(node|api)-\\d+)\\.(log|log\\.1|out)");
@@ -37,18 +38,24 @@ public final class LocalEvidence {
             for (ManagedProcess process : cluster.essentialProcesses()) {
                 states.put(process.name(), process.state());
             }
-            bundle.addJson("processes", Map.of("states", states, "freeBytes", directory.toFile().getUsableSpace()));
+            bundle.addJson(
+                    "processes",
+                    Map.of("states", states, "freeBytes", directory.toFile().getUsableSpace()));
         });
         bundle.attempt("logs", () -> addLogs(logs[0], bundle));
     }
 
     private static void addResources(Path directory, SupportBundle bundle) throws IOException {
         Map<String, List<JsonNode>> byKind = new TreeMap<>();
-        for (JsonNode resource : ResourceStore.peek(LocalKubernetes.logFile(directory), LocalKubernetes.logCopy(directory), damage -> bundle.noteMissing("perhaps some resources", damage))) {
+        for (JsonNode resource : ResourceStore.peek(
+                LocalKubernetes.logFile(directory),
+                LocalKubernetes.logCopy(directory),
+                damage -> bundle.noteMissing("perhaps some resources", damage))) {
             String kind = resource.path("kind").asText();
             if (kind.equals("Secret")) {
                 bundle.hide(resource);
-            } else if (KINDS.contains(kind) || resource.path("apiVersion").asText().startsWith(Moorage.GROUP + "/")) {
+            } else if (KINDS.contains(kind)
+                    || resource.path("apiVersion").asText().startsWith(Moorage.GROUP + "/")) {
                 byKind.computeIfAbsent(kind, none -> new ArrayList<>()).add(resource);
             }
         }
@@ -59,12 +66,19 @@ public final class LocalEvidence {
     }
 
     private static void addLogs(Path directory, SupportBundle bundle) throws IOException {
-        List<String> names = ProcessFiles.namesWithSuffix(directory, "").stream().filter(LOG.asMatchPredicate()).toList();
+        List<String> names = ProcessFiles.namesWithSuffix(directory, "").stream()
+                .filter(LOG.asMatchPredicate())
+                .toList();
         if (names.isEmpty()) {
             throw new IOException(directory + " has none");
         }
         for (String name : names) {
-            bundle.attempt(name, () -> bundle.addLog(name, String.join("\n", ProcessFiles.lastLines(directory.resolve(name), SupportBundle.LOG_LINES))));
+            bundle.attempt(
+                    name,
+                    () -> bundle.addLog(
+                            name,
+                            String.join(
+                                    "\n", ProcessFiles.lastLines(directory.resolve(name), SupportBundle.LOG_LINES))));
         }
     }
 }

@@ -29,7 +29,8 @@ final class Redaction {
             Set.of("value", "args", "command", "volumeAttributes", "options", "token", "demotionToken");
 
     private static final Set<String> BULKY_FIELDS = Set.of("managedFields", "images");
-    private static final Pattern PUBLIC_ANNOTATION = Pattern.compile("moorage\\.io/(?!.*(key|fingerprint|settings|options)).*");
+    private static final Pattern PUBLIC_ANNOTATION =
+            Pattern.compile("moorage\\.io/(?!.*(key|fingerprint|settings|options)).*");
     private static final Pattern PUBLIC_ENTRY = Pattern.compile("(?i).*(\\.crt|endpoint|keyId)");
     private static final Pattern SECRET_NAME = Pattern.compile("(?i)passw|secret|token|key|credential");
 
@@ -37,7 +38,8 @@ final class Redaction {
     private static final List<Pattern> SECRET_TEXTS = Stream.of(
                     "(://)[^\\s/\"]+(?=@)",
                     "(https?://[^\\s?\"]+\\?)[^\\s\"]+",
-                    // The path of a webhook is often its password. Those of Kubernetes, of REST and of runbooks are not.
+                    // The path of a webhook is often its password. Those of Kubernetes, of REST and of runbooks are
+                    // not.
                     "(https?://[^\\s/\"]+/)(?!apis?/|storage/|[^\\s\"]*answer-alerts)[^\\s\"]+",
                     "(Picked up \\w+: ).*",
                     "(?i)((?:password|secret|token|(?:access|account|secret)[-_]?key|signature)(?:=|\": ?\"))[^\\s\"]+",
@@ -80,7 +82,9 @@ final class Redaction {
     /** Returns a copy. Notes the values of variables whose names suggest a secret, so clean resources before logs. */
     JsonNode clean(JsonNode node) {
         if (node.isArray()) {
-            return JsonNodeFactory.instance.arrayNode().addAll(node.valueStream().map(this::clean).toList());
+            return JsonNodeFactory.instance
+                    .arrayNode()
+                    .addAll(node.valueStream().map(this::clean).toList());
         }
         if (!node.isObject()) {
             return node.isTextual() ? TextNode.valueOf(clean(node.asText())) : node;
@@ -94,7 +98,8 @@ final class Redaction {
                 copy.put(name, REMOVED);
             } else if (name.equals("annotations") || name.endsWith("Annotations")) {
                 ObjectNode annotations = copy.putObject(name);
-                value.forEachEntry((key, text) -> annotations.put(key, PUBLIC_ANNOTATION.matcher(key).matches() ? clean(text.asText()) : REMOVED));
+                value.forEachEntry((key, text) -> annotations.put(
+                        key, PUBLIC_ANNOTATION.matcher(key).matches() ? clean(text.asText()) : REMOVED));
             } else if (!BULKY_FIELDS.contains(name)) {
                 copy.set(name, clean(value));
             }

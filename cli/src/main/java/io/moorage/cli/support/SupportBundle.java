@@ -66,7 +66,9 @@ public final class SupportBundle implements Closeable {
     }
 
     public void addJson(String name, Object content) {
-        write(name + ".json", redaction.clean(JSON.<JsonNode>valueToTree(content)).toPrettyString() + "\n");
+        write(
+                name + ".json",
+                redaction.clean(JSON.<JsonNode>valueToTree(content)).toPrettyString() + "\n");
     }
 
     void addLog(String name, String text) {

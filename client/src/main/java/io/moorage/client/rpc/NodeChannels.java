@@ -126,7 +126,8 @@ public final class NodeChannels implements AutoCloseable {
         if (InProcess.isAddress(address)) {
             return InProcess.channel(address).disableRetry().directExecutor().build();
         }
-        return NettyChannelBuilder.forTarget(address, credentials).proxyDetector(NodeConnections.NO_PROXY)
+        return NettyChannelBuilder.forTarget(address, credentials)
+                .proxyDetector(NodeConnections.NO_PROXY)
                 // GroupCalls retries; gRPC would also keep copies of all that streams send.
                 .disableRetry()
                 // Response handlers only queue data and wake threads, which is cheaper than a thread hop.

@@ -138,6 +138,12 @@ public final class BoundedCall {
         ClassicHttpResponse response = null;
         try {
             response = http.executeOpen(null, message, context);
+            if ("https".equalsIgnoreCase(request.uri().getScheme()) && context.getSSLSession() == null) {
+                // HttpClient returns the proxy's answer as the peer's, and a 404 would pass for a missing object.
+                throw new IOException("the proxy refused to connect to "
+                        + request.peer() + " (status " + response.getCode()
+                        + "); check its password and rules, or add the host to NO_PROXY");
+            }
             HttpEntity entity = response.getEntity();
             return new Reply(
                     response.getCode(),

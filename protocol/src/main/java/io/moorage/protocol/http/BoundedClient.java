@@ -100,8 +100,10 @@ public final class BoundedClient implements AutoCloseable {
     private static BoundedClient create(Supplier<SSLContext> tls, ProxyRules rules) {
         // Calls block, so the callers' threads limit the connections.
         return new BoundedClient(
-                request -> rules.proxyFor(request.uri()).or(() -> request.proxy().filter(proxy -> !rules.isDirect(request.uri()))),
-                () -> newPool(tls.get(), InetAddress::getAllByName, new SystemDefaultRoutePlanner(null), Integer.MAX_VALUE));
+                request -> rules.proxyFor(request.uri())
+                        .or(() -> request.proxy().filter(proxy -> !rules.isDirect(request.uri()))),
+                () -> newPool(
+                        tls.get(), InetAddress::getAllByName, new SystemDefaultRoutePlanner(null), Integer.MAX_VALUE));
     }
 
     /** Like {@link #create()}, with other CAs. */

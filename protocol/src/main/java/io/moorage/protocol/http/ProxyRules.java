@@ -43,12 +43,15 @@ public final class ProxyRules {
         this.environment = Map.copyOf(environment);
         this.exceptions = Splitter.on(CharMatcher.anyOf(", "))
                 .omitEmptyStrings()
-                .splitToList((variable("NO_PROXY") + "," + variable("KUBERNETES_SERVICE_HOST")).toLowerCase(Locale.ROOT));
+                .splitToList(
+                        (variable("NO_PROXY") + "," + variable("KUBERNETES_SERVICE_HOST")).toLowerCase(Locale.ROOT));
     }
 
     private String variable(String name) {
         String value = environment.getOrDefault(name, "").strip();
-        return value.isEmpty() ? environment.getOrDefault(name.toLowerCase(Locale.ROOT), "").strip() : value;
+        return value.isEmpty()
+                ? environment.getOrDefault(name.toLowerCase(Locale.ROOT), "").strip()
+                : value;
     }
 
     boolean namesProxy() {
@@ -62,7 +65,8 @@ public final class ProxyRules {
                 .replaceAll(".*@|:\\d*$", "")
                 .replaceAll("[\\[\\]]|\\.$", "")
                 .toLowerCase(Locale.ROOT);
-        int port = url.getPort() >= 0 ? url.getPort() : "https".equalsIgnoreCase(url.getScheme()) ? HTTPS_PORT : HTTP_PORT;
+        int port =
+                url.getPort() >= 0 ? url.getPort() : "https".equalsIgnoreCase(url.getScheme()) ? HTTPS_PORT : HTTP_PORT;
         return isInside(host) || exceptions.stream().anyMatch(entry -> matches(entry, host, port));
     }
 
@@ -75,7 +79,8 @@ public final class ProxyRules {
     }
 
     private static boolean matches(String entry, String host, int port) {
-        String name = InetAddresses.isInetAddress(entry) ? entry : entry.replaceAll(":" + port + "$|[\\[\\]]|^\\*?\\.", "");
+        String name =
+                InetAddresses.isInetAddress(entry) ? entry : entry.replaceAll(":" + port + "$|[\\[\\]]|^\\*?\\.", "");
         if (name.equals("*")) {
             return true;
         }
@@ -104,7 +109,9 @@ public final class ProxyRules {
         String scheme = Strings.nullToEmpty(url.getScheme()).toLowerCase(Locale.ROOT);
         String name = scheme.toUpperCase(Locale.ROOT) + "_PROXY";
         String value = variable(name);
-        return value.isEmpty() || isDirect(url) || !System.getProperty(scheme + ".proxyHost", "").isEmpty()
+        return value.isEmpty()
+                        || isDirect(url)
+                        || !System.getProperty(scheme + ".proxyHost", "").isEmpty()
                 ? Optional.empty()
                 : Optional.of(parse(name, value));
     }
@@ -115,7 +122,10 @@ public final class ProxyRules {
             if ("http".equalsIgnoreCase(proxy.getScheme()) && proxy.getHost() != null && proxy.getPort() <= 0xffff) {
                 String[] login = Strings.nullToEmpty(proxy.getUserInfo()).split(":", 2);
                 return new HttpProxy(
-                        proxy.getHost(), proxy.getPort() < 0 ? HTTP_PORT : proxy.getPort(), login[0], login.length > 1 ? login[1] : "");
+                        proxy.getHost(),
+                        proxy.getPort() < 0 ? HTTP_PORT : proxy.getPort(),
+                        login[0],
+                        login.length > 1 ? login[1] : "");
             }
         } catch (URISyntaxException e) {
             // Its message would quote the password.

@@ -62,7 +62,9 @@ public final class RuledProxySelector extends ProxySelector {
         }
         HttpProxy proxy = chosen.get();
         if (!proxy.user().isEmpty()) {
-            logins.put(proxy.host() + ":" + proxy.port(), new PasswordAuthentication(proxy.user(), proxy.password().toCharArray()));
+            logins.put(
+                    proxy.host() + ":" + proxy.port(),
+                    new PasswordAuthentication(proxy.user(), proxy.password().toCharArray()));
         }
         return List.of(new Proxy(Proxy.Type.HTTP, InetSocketAddress.createUnresolved(proxy.host(), proxy.port())));
     }

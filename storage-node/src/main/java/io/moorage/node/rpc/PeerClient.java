@@ -79,7 +79,8 @@ public final class PeerClient implements AutoCloseable {
     private ManagedChannelBuilder<?> builder(String target) {
         return InProcess.isAddress(target)
                 ? InProcess.channel(target)
-                : NettyChannelBuilder.forTarget(target, credentials).proxyDetector(NodeConnections.NO_PROXY)
+                : NettyChannelBuilder.forTarget(target, credentials)
+                        .proxyDetector(NodeConnections.NO_PROXY)
                         .idleTimeout(2, TimeUnit.MINUTES)
                         .keepAliveTime(20, TimeUnit.SECONDS)
                         .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, NodeConnections.CONNECT_TIMEOUT_MS)
