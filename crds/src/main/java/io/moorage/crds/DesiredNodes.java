@@ -22,9 +22,13 @@ public final class DesiredNodes {
     private DesiredNodes() {}
 
     public static int of(StorageCluster cluster) {
-        int inSpec = cluster.getSpec().nodes();
-        return annotation(cluster)
-                .filter(text -> cluster.getSpec().autoscaling() != null)
+        return of(cluster.getSpec().nodes(), cluster.getSpec().autoscaling() != null, annotation(cluster));
+    }
+
+    /** As {@link #of(StorageCluster)}, for a program that reads the resource as plain JSON. */
+    public static int of(int inSpec, boolean hasAutoscaling, Optional<String> annotation) {
+        return annotation
+                .filter(text -> hasAutoscaling)
                 .map(CHOICE::matcher)
                 .filter(Matcher::matches)
                 .filter(choice -> Integer.parseInt(choice.group(2)) == inSpec)

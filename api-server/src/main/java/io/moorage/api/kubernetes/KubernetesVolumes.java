@@ -16,6 +16,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
@@ -381,7 +382,7 @@ final class KubernetesVolumes implements VolumeSettings {
     /** 3, or 1 on fewer than 3 nodes. If no group of the cluster has that many replicas, as many as the largest groups have. */
     private int defaultReplicas() {
         Optional<StorageCluster> cluster = watch.cluster();
-        int nodes = cluster.map(c -> c.getSpec().nodes()).orElse(3);
+        int nodes = cluster.map(DesiredNodes::of).orElse(3);
         int usual = nodes >= 3 ? 3 : 1;
         List<Integer> offered = cluster.stream()
                 .flatMap(c -> c.getSpec().groups().stream())

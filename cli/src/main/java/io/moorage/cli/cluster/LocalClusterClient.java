@@ -8,6 +8,7 @@ import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.Clients;
 import io.moorage.console.web.ShellLine;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.ValidationRules;
 import io.moorage.sdk.ClusterClient;
@@ -256,7 +257,13 @@ public final class LocalClusterClient {
 
     /** Returns the number of storage nodes that the StorageCluster specifies; empty if there is no StorageCluster. */
     public Optional<Integer> nodes() throws IOException {
-        return find(CLUSTER).map(found -> found.at("/spec/nodes").asInt());
+        return find(CLUSTER)
+                .map(found -> DesiredNodes.of(
+                        found.at("/spec/nodes").asInt(),
+                        found.at("/spec/autoscaling").isObject(),
+                        Optional.ofNullable(found.at("/metadata/annotations")
+                                .path(DesiredNodes.ANNOTATION)
+                                .textValue())));
     }
 
     /** Returns the number of API servers that the StorageCluster specifies; 1 while the supervisor does not answer. */
