@@ -53,13 +53,13 @@ public final class BucketComparison {
     private static final Duration STEP_TIME = Duration.ofSeconds(10);
     private static final int PAGE = 1000;
 
-    /** These two bound the time by which findings delay a round. */
+    /** A step ends at this many differing bytes or extra objects, so that mending them delays replication only briefly. */
     private static final long MAX_DIFFERING_BYTES = 64 << 20;
 
     private static final int MAX_EXTRA = 100;
 
     /**
-     * What the volume's state does not have yet.
+     * The result of a step, until a round of replication has recorded it in the volume.
      *
      * @param scan has the position after these keys; its counts are out of date
      * @param extra objects that had no entry. Their deletion may have been on its way
@@ -69,14 +69,14 @@ public final class BucketComparison {
             return isLast || !differing.isEmpty() || !extra.isEmpty();
         }
 
-        /** Whether they are worth a round of their own. */
+        /** Whether a round should start for these findings even if no file has changed. */
         boolean isUrgent(BucketState recorded) {
             return needsRound()
                     || scan.getFailure().isEmpty()
                             != recorded.getRunning().getFailure().isEmpty();
         }
 
-        /** Mends them in a round that has sent its changes, and returns the state to record with its checkpoint. */
+        /** Sends the differing keys after the changes of a round. Returns the state to record with the checkpoint of that round. */
         BucketState mend(BucketState recorded, RoundTransfer round, BucketMirror bucket)
                 throws IOException, InterruptedException {
             round.resend(differing);

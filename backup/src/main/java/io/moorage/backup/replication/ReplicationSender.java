@@ -45,7 +45,7 @@ public final class ReplicationSender {
     private static final Duration HEARTBEAT = Duration.ofMinutes(1);
     /** A volume that has shrunk by more than this factor since the target's checkpoint counts as emptied. */
     private static final int MASS_DELETION_FACTOR = 10;
-    /** An inbox or a test empties its volume too. So that counts only if the target has this many entries, or a few old ones. */
+    /** Inboxes and tests empty their volumes on purpose. So the guard protects only a target with this many entries, or with a few old ones. */
     private static final int MANY_ENTRIES = 1000;
 
     private static final int FEW_ENTRIES = 10;
@@ -55,7 +55,7 @@ public final class ReplicationSender {
     private static final Duration MAX_BUSY = Duration.ofHours(1);
 
     private static final Duration MIN_RETRY_PAUSE = Duration.ofSeconds(20);
-    /** The pause after attempts at unsent keys is at least their duration times this factor, because they delay the other keys. */
+    /** Retries of unsent keys delay the other keys. So the pause after the retries lasts at least this many times as long as they took. */
     private static final int RETRY_PAUSE_FACTOR = 10;
 
     /** What a call of {@link #send} has reached. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
 final class TemporaryFiles {
     private static final Set<Path> IN_USE = ConcurrentHashMap.newKeySet();
 
-    /** The end of the program takes the write lock for good, so that the transfers, which still run, create nothing after the cleanup. */
+    /** The cleanup at exit takes the write lock and never releases it, so that running transfers cannot create further files. */
     private static final ReentrantReadWriteLock ENDING = new ReentrantReadWriteLock();
 
     static {

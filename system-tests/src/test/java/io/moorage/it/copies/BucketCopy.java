@@ -42,9 +42,13 @@ final class BucketCopy implements CopyKind {
     private final VolumeStore bucket = S3Fixture.volume(name);
     private final BucketMirror mirror;
     private final BucketReader reader;
+
+    /** The number of further files, with which a comparison needs several pages. */
+    private final int crowd;
+
     private Instant now = Instant.now();
 
-    BucketCopy(CopyScene scene) throws IOException {
+    BucketCopy(CopyScene scene, long seed) throws IOException {
         this.scene = scene;
         TestControlPlane.changeSettings(S3Fixture.client(), name, spec -> spec.setMountable(scene.isMountable));
         Map<Credential, String> key = Map.of(
@@ -57,10 +61,19 @@ final class BucketCopy implements CopyKind {
         this.mirror = new BucketMirror(location.openS3(), name);
         this.reader = new BucketReader(location.openS3(), name, Pace.UNLIMITED);
         scene.source.replication().update(own -> RoleChanges.declarePrimary(own, "", 0));
+        this.crowd = seed % 101 == 100 ? 990 + scene.random.nextInt(200) : 0;
+        for (int number = 0; number < crowd; number++) {
+            scene.put(scene.source, "crowd" + number, 1);
+        }
     }
 
     @Override
     public void disturb() throws IOException {
+        for (int number = 0; number < crowd; number += 1 + scene.random.nextInt(10)) {
+            if (bucket.stat("crowd" + number, CopyScene.CALL).isPresent()) {
+                bucket.delete("crowd" + number, CopyScene.ALWAYS, CopyScene.CALL);
+            }
+        }
         String key = scene.anyKey();
         Optional<Entry> object = bucket.stat(key, CopyScene.CALL);
         switch (scene.random.nextInt(object.isPresent() ? 9 : 3)) {
@@ -138,7 +151,7 @@ final class BucketCopy implements CopyKind {
         return Maps.filterKeys(CopyScene.read(bucket), key -> !key.equals(".moorage-replication"));
     }
 
-    /** Also leaves out what an S3 server adds to an object: checksums, an owner, and a default content type. */
+    /** Also leaves out what an S3 server adds to an object: checksums, an owner, the id of an upload, and a default content type. */
     @Override
     public Entry.Builder withoutExceptions(Entry.Builder entry) {
         Entry all = entry.build();
@@ -155,7 +168,7 @@ final class BucketCopy implements CopyKind {
                         all.getMetadataList(), item -> !item.getName().equals(PosixMetadata.SYMLINK)))
                 .clearAttributes()
                 .addAllAttributes(Iterables.filter(
-                        all.getAttributesList(), item -> !item.getName().matches("digest.*|s3.(owner|acl)")));
+                        all.getAttributesList(), item -> !item.getName().matches("digest.*|s3.(owner|acl|upload)")));
     }
 
     @Override

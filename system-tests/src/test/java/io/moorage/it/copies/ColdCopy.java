@@ -25,13 +25,33 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /** A cold store, to which the mover's jobs offload all long files, and from which they recall them. */
 final class ColdCopy implements CopyKind {
     private static final ByteString STORE = ColdPlaces.id("archive", "s3://archive");
 
     /** All scenes share it, because their volumes stay in one cluster. */
-    private static final MemoryObjectStore OBJECTS = new MemoryObjectStore();
+    private static final FailingStore OBJECTS = new FailingStore();
+
+    /** Fails some of the next writes, before or after their effect. */
+    private static final class FailingStore extends MemoryObjectStore {
+        final Queue<Boolean> failures = new ConcurrentLinkedQueue<>();
+
+        @Override
+        public void write(String name, byte[] content, int length) throws IOException {
+            failIfDrawn();
+            super.write(name, content, length);
+            failIfDrawn();
+        }
+
+        private void failIfDrawn() throws IOException {
+            if (Boolean.TRUE.equals(failures.poll())) {
+                throw new IOException("the connection was reset");
+            }
+        }
+    }
 
     private final CopyScene scene;
     private final Deque<Runnable> steps = new ArrayDeque<>();
@@ -53,10 +73,18 @@ final class ColdCopy implements CopyKind {
         runner.add(new SurveyJob(assigned, runner, List.of(new ColdWork(assigned, runner))));
     }
 
-    /** Removes the volume's tiering, or adds it again. */
+    /** Lets the store fail, changes files between the steps of the jobs, and may remove the volume's tiering or add it again. */
     @Override
-    public void disturb() {
-        offloads = !offloads;
+    public void disturb() throws IOException {
+        offloads ^= scene.random.nextBoolean();
+        scene.random.ints(4, 0, 2).forEach(bit -> OBJECTS.failures.add(bit == 1));
+        assign();
+        runner.dispatch();
+        for (int left = scene.random.nextInt(6); left > 0 && !steps.isEmpty(); left--) {
+            steps.remove().run();
+            runner.dispatch();
+        }
+        scene.change(scene.source);
     }
 
     @Override
@@ -79,6 +107,13 @@ final class ColdCopy implements CopyKind {
 
     /** Lets the grace period of cold objects pass, and makes all steps that are due. */
     private void pass() {
+        assign();
+        for (runner.dispatch(); !steps.isEmpty(); runner.dispatch()) {
+            steps.remove().run();
+        }
+    }
+
+    private void assign() {
         now = now.plus(Places.COLD_GRACE);
         VolumeRef volume = scene.source.volume();
         MoverAssignment.Builder assignment = MoverAssignment.newBuilder();
@@ -104,9 +139,6 @@ final class ColdCopy implements CopyKind {
                     .setAfterMs(1);
         }
         assigned.update(assignment.build());
-        for (runner.dispatch(); !steps.isEmpty(); runner.dispatch()) {
-            steps.remove().run();
-        }
     }
 
     @Override

@@ -17,6 +17,7 @@ import io.moorage.protocol.FileModes;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.PosixChange;
@@ -33,12 +34,14 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 
@@ -62,7 +65,7 @@ final class CopyScene {
     final boolean isVersioned;
     final boolean isMountable;
 
-    /** While this is set, replication cannot read the files that {@link #damage} has stored. */
+    /** While this is set, replication and backups cannot read the files that {@link #damage} has stored. */
     boolean isDamaged;
 
     /** The volume that clients write. A failover replaces it. */
@@ -179,7 +182,7 @@ final class CopyScene {
         return content;
     }
 
-    /** Stores files whose bytes need a key that {@link #send} takes away. Sometimes they are more than the list of unsent keys names. */
+    /** Stores files that are unreadable in {@link #withDamage}. Sometimes it stores more files than the list of unsent keys can hold. */
     void damage() throws IOException {
         isDamaged = true;
         for (int left = random.nextInt(5) == 0 ? 80 : 0; left >= 0; left--) {
@@ -206,14 +209,21 @@ final class CopyScene {
     }
 
     /** Runs a round of replication, and returns whether the source then has no lag and no unsent keys. */
-    boolean send(ReplicationSender sender, ReplicationTarget target) throws IOException, InterruptedException {
-        useKey(isDamaged ? "other" : FRAGILE);
-        try {
+    boolean send(ReplicationSender sender, ReplicationTarget target) throws Exception {
+        return withDamage(() -> {
             SendResult result = sender.send(target, new SendPolicy(true, 0));
             Volume volume = source.replication().read();
             return result == SendResult.DONE
                     && sender.backlog(volume).entries() == 0
                     && UnsentKeys.count(volume.getReplication().getBase()) == 0;
+        });
+    }
+
+    /** Runs a task without the encryption key of the damaged files. */
+    <T> T withDamage(Callable<T> task) throws Exception {
+        useKey(isDamaged ? "other" : FRAGILE);
+        try {
+            return task.call();
         } finally {
             useKey(FRAGILE);
         }
@@ -227,12 +237,12 @@ final class CopyScene {
     }
 
     /**
-     * Returns all entries, each with a last digest of the bytes that were read. Clears only version numbers, inode numbers with their change
-     * times, and where the bytes are stored. So a new field of entries is compared unless somebody exempts it.
+     * Returns all entries, and adds the hash of each entry's bytes to its digests. It clears only version numbers, inode numbers, change
+     * times and the places of the bytes, so a new field of entries is compared by default.
      */
     static Map<String, Entry> read(VolumeStore volume) throws IOException {
         Map<String, Entry> entries = new TreeMap<>();
-        for (Entry listed : volume.list("", "", "", 1000, CALL).getEntriesList()) {
+        for (Entry listed : listAll(volume)) {
             Entry.Builder entry = listed.toBuilder()
                     .clearVersion()
                     .clearCurrentSince()
@@ -250,6 +260,16 @@ final class CopyScene {
                     .setAlgorithm("read " + Hashing.sha256().hashBytes(TestFiles.get(volume, listed.getKey(), CALL)));
             entries.put(listed.getKey(), entry.build());
         }
+        return entries;
+    }
+
+    private static List<Entry> listAll(VolumeStore volume) {
+        List<Entry> entries = new ArrayList<>();
+        ListResponse page = ListResponse.getDefaultInstance();
+        do {
+            page = volume.list("", "", page.getNextStartAfter(), 1000, CALL);
+            entries.addAll(page.getEntriesList());
+        } while (page.getTruncated());
         return entries;
     }
 }

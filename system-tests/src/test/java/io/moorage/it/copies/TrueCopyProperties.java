@@ -2,8 +2,10 @@ package io.moorage.it.copies;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.client.replication.UnsentKeys;
 import io.moorage.it.S3Fixture;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ReplicationState;
 import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.InProcessCluster;
 import java.io.IOException;
@@ -67,9 +69,16 @@ class TrueCopyProperties {
                 updateAndCompare(scene, copy, trial);
             }
             copy.heal();
-            for (int round = 1; !updateAndCompare(scene, copy, trial); round++) {
+            long fewestUnsent = Long.MAX_VALUE;
+            for (int round = 0; !updateAndCompare(scene, copy, trial); round++) {
+                ReplicationState state = scene.source.replication().read().getReplication();
+                // A round retries unsent keys for a limited time, so a busy machine needs more rounds.
+                if (UnsentKeys.count(state.getBase()) < fewestUnsent) {
+                    fewestUnsent = UnsentKeys.count(state.getBase());
+                    round = 0;
+                }
                 assertThat(round)
-                        .as(trial + ": rounds until the copy is complete")
+                        .as("%s: rounds without progress in %s", trial, state)
                         .isLessThan(HEALING_ROUNDS);
             }
         }
@@ -78,7 +87,7 @@ class TrueCopyProperties {
     private static CopyKind kind(long seed, CopyScene scene) throws IOException {
         return switch (Math.floorMod(seed, KINDS)) {
             case 0 -> new StandbyCopy(scene);
-            case 1 -> new BucketCopy(scene);
+            case 1 -> new BucketCopy(scene, seed);
             case 2 -> new BackupCopy(scene);
             case 3 -> new CloneCopy(scene);
             default -> new ColdCopy(scene);

@@ -163,7 +163,7 @@ final class Round {
                         each -> damages.get(0).file().toString().contains(groups.get(each))))
                 .orElseThrow();
         List<Path> tables = DiskDamage.find(site.data, name -> name.endsWith(".sst")).stream()
-                .filter(file -> file.toString().contains(groups.get(volume) + "/state/"))
+                .filter(file -> file.toString().contains("/groups/" + groups.get(volume) + "/state/"))
                 .toList();
         Runnable flush = () -> IntStream.range(0, FILES_PER_FLUSH)
                 .forEach(i -> write(Item.file(volume, "busy-" + i % 3 + ".bin", 60_000)));
