@@ -1213,7 +1213,7 @@ components:
         usage: {type: object, properties: {entries: {type: integer, format: int64}, bytes: {type: integer, format: int64}, storedBytes: {type: integer, format: int64}, coldBytes: {type: integer, format: int64, description: In cold stores; not part of storedBytes}, borrowedBytes: {type: integer, format: int64, description: Stored by the source of a clone; not part of storedBytes or of the exclusiveBytes of a snapshot}, extents: {type: integer, format: int64}, outdatedExtents: {type: integer, format: int64}, historyEntries: {type: integer, format: int64}, keptVersions: {type: integer, format: int64}}}
         status:
           type: object
-          properties: {phase: {type: string, enum: [Ready, Degraded, Unavailable, Pending, Deleting, Deleted], description: 'Degraded: works with fewer copies or less space than specified. Deleting: a finalizer of another tool delays it'}, reason: {type: string}, mayHaveUnreadableFiles: {type: boolean}, replicas: {type: array, items: {type: object, properties: {node: {type: string}, nodeId: {type: string}, role: {type: string}, lag: {type: integer, format: int64}, missingExtents: {type: integer, format: int64}, state: {type: string}}}}}
+          properties: {phase: {type: string, enum: [Ready, Degraded, Unavailable, Pending, Deleting, Deleted], description: 'Degraded: works with fewer copies or less space than specified. Deleting: a finalizer of another tool delays it'}, reason: {type: string}, mayHaveUnreadableFiles: {type: boolean}, findings: {type: array, description: Only in the answer to a GET of one volume, items: {$ref: '#/components/schemas/Finding'}}, replicas: {type: array, items: {type: object, properties: {node: {type: string}, nodeId: {type: string}, role: {type: string}, lag: {type: integer, format: int64}, missingExtents: {type: integer, format: int64}, state: {type: string}}}}}
         publicAccess: {type: string, description: 'Only in answers to GET: what opens the volume to everybody; empty if nothing does'}
         rules: {type: object, description: 'Only in the answer to a GET of one volume: its S3 settings in words for people. A field is null if S3 would not show that setting to the caller', properties: {objectLock: {type: [string, 'null']}, defaultEncryption: {type: [string, 'null']}, lifecycle: {type: [array, 'null'], items: {type: string}}}}
     KeyChoice:
@@ -1747,11 +1747,13 @@ components:
         freeing: {type: string, description: How much deleted data is still on the disks}
         checks: {type: array, items: {type: string}, description: The progress of each running fsck}
         spaceWarning: {type: string}
+        findings: {type: array, description: 'All that is wrong, the worst first. The status judges only nodes and replicas', items: {$ref: '#/components/schemas/Finding'}}
         kubernetesUnreachable: {type: boolean, description: 'Whether this API server lacks its connection to the Kubernetes API'}
         publicVolumes: {type: object, additionalProperties: {type: string}}
         ruleWarnings: {type: array, items: {type: string}}
         volumes: {type: array, items: {$ref: '#/components/schemas/Volume'}}
         nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
+    Finding: {x-record: Finding, type: object, properties: {reason: {type: string}, severity: {type: string, description: 'critical, warning or info'}, resource: {type: string, description: KIND/NAME}, message: {type: string}, remedy: {type: string}, runbook: {type: string}}}
     HealthReportProbe: {x-record: HealthReport.Probe, type: object, properties: {status: {type: string}, reason: {type: string}}}
     ServerSettings: {x-record: ServerSettings, type: object, properties: {values: {type: object}, changeable: {type: array, items: {type: string}}}}
     ServerSettingsConsoleLink: {x-record: ServerSettings.ConsoleLink, type: object, description: The answer to POST /console/links, properties: {path: {type: string}, user: {type: string}, validSeconds: {type: integer, format: int64}}}

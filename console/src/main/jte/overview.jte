@@ -1,11 +1,11 @@
-@import io.moorage.console.cluster.Finding
 @import io.moorage.console.cluster.OverviewPage
 @import io.moorage.console.web.Visit
 @import io.moorage.console.web.Words
+@import io.moorage.sdk.model.Finding
 @param Visit visit
 @param OverviewPage page
 !{var findings = page.findings();}
-!{String tone = findings.isEmpty() ? "good" : findings.get(0).isOutage() ? "bad" : "warn";}
+!{String tone = findings.isEmpty() ? "good" : findings.get(0).severity().equals("critical") ? "bad" : "warn";}
 !{var cluster = page.cluster();}
 !{var forecast = page.forecast();}
 @template.layouts.page(visit = visit, title = "Overview", section = "Overview", content = @`
@@ -14,7 +14,7 @@
       <div class="line">
         @template.parts.icon(findings.isEmpty() ? "check" : "alert")
         <div>
-          <h1>${findings.isEmpty() ? "All is well" : tone.equals("bad") ? "Some requests fail" : "Working, but needs attention"}</h1>
+          <h1>${findings.isEmpty() ? "All is well" : tone.equals("bad") ? "Needs attention now" : "Working, but needs attention"}</h1>
           <p class="muted">
             @if(cluster.oneProcess())
               This server keeps one copy of the data. Only a backup survives the loss of its disk.
@@ -33,7 +33,7 @@
       </div>
       @for(Finding finding : findings)
         <div class="finding">
-          <div><strong>${Words.sentence(finding.what())}</strong><p class="muted">${finding.remedy()}</p></div>
+          <div><strong>${Words.sentence(finding.message())}</strong><p class="muted">${finding.resource()}, ${finding.reason()}: ${finding.remedy()}</p></div>
           <a class="button" href="${finding.runbook()}" rel="noreferrer" target="_blank">Runbook</a>
         </div>
       @endfor

@@ -53,6 +53,8 @@ rules:
   resources:
   - backups
   - scheduledbackups
+  - restores
+  - snapshots
   verbs:
   - list
 - apiGroups:

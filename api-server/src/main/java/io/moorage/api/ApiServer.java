@@ -1,5 +1,8 @@
 package io.moorage.api;
 
+import java.util.Optional;
+import io.moorage.api.findings.FindingMetrics;
+import io.moorage.api.findings.HealthSurvey;
 import io.javalin.Javalin;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -96,6 +99,7 @@ public final class ApiServer implements AutoCloseable {
     private final BucketUpgrade bucketUpgrade;
     private final DayPublisher lifecycleDay;
     private final TrafficHistory traffic;
+private final FindingMetrics findings;
     private final ConsoleMount console;
 
     /**
@@ -166,11 +170,12 @@ public final class ApiServer implements AutoCloseable {
                         .orElse(-1L),
                 () -> resources.storedBytes().orElse(-1),
                 InstantSource.system());
-        routes = RestRoutes.of(
+        HealthSurvey survey = new HealthSurvey(plane, resources, this::certificates, () -> Optional.ofNullable(traffic.overview().growth()), InstantSource.system());
+findings = new FindingMetrics(plane, survey, registry);
+routes = RestRoutes.of(
                 new ServerApi(config, accessLog, this::scrape),
                 new BusiestApi(limiter.busiest()),
-                traffic,
-                new ResourcesApi(resources),
+                traffic, survey, new ResourcesApi(resources),
                 volumes,
                 settings,
                 users,
@@ -280,7 +285,8 @@ public final class ApiServer implements AutoCloseable {
     }
 
     private synchronized String scrape() {
-        limiter.busiest().updateMetrics();
+        findings.update();
+limiter.busiest().updateMetrics();
         return registry.scrape();
     }
 
@@ -289,7 +295,9 @@ public final class ApiServer implements AutoCloseable {
         s3.setClusterKeys(source);
     }
 
-    /** Adds metrics to those of this server. */
+    List<TlsIdentity> certificates() { return List.copyOf(identities); }
+
+/** Adds metrics to those of this server. */
     public void export(MeterBinder metrics) {
         metrics.bindTo(registry);
     }

@@ -1,5 +1,6 @@
 package io.moorage.api;
 
+import java.util.List;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.http.RequestQueue;
@@ -67,7 +68,10 @@ public final class ClusterApiServer implements AutoCloseable {
         }
     }
 
-    /** Adds metrics to those of this server. */
+    /** Returns the certificates that this server presents. */
+public List<TlsIdentity> certificates() { return server.certificates(); }
+
+/** Adds metrics to those of this server. */
     public void export(MeterBinder metrics) {
         server.export(metrics);
     }

@@ -1,5 +1,6 @@
 package io.moorage.api;
 
+import io.moorage.api.findings.HealthSurvey;
 import static io.moorage.api.rest.RestFrontEnd.Route.delete;
 import static io.moorage.api.rest.RestFrontEnd.Route.get;
 import static io.moorage.api.rest.RestFrontEnd.Route.head;
@@ -68,7 +69,7 @@ final class RestRoutes {
     static List<Route> of(
             ServerApi server,
             BusiestApi busiest,
-            TrafficHistory traffic,
+            TrafficHistory traffic, HealthSurvey survey,
             ResourcesApi resources,
             VolumeAccess access,
             VolumeSettings settings,
@@ -88,7 +89,7 @@ final class RestRoutes {
                         users,
                         new WebhookRights(access, users, policies)::paused,
                         checks::describe),
-                new VolumesApi(volumes, policies, settings),
+                survey, new VolumesApi(volumes, policies, settings, survey),
                 new UsersApi(users, policies)));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));
         routes.add(get("/storage/traffic", VIEWER, exchange -> exchange.json(200, traffic.overview())));
@@ -103,7 +104,7 @@ final class RestRoutes {
     }
 
     private static List<Route> administration(
-            ServerApi server, ControlPlane plane, HealthApi health, VolumesApi volumes, UsersApi users) {
+            ServerApi server, ControlPlane plane, HealthApi health, HealthSurvey survey, VolumesApi volumes, UsersApi users) {
         NodesApi nodes = new NodesApi(plane);
         GroupsApi groups = new GroupsApi(plane);
         return List.of(
@@ -114,7 +115,7 @@ final class RestRoutes {
                 get("/storage/config", VIEWER, server::config),
                 patch("/storage/config", OPERATOR, server::changeConfig),
                 put("/storage/config", OPERATOR, server::replaceConfig),
-                get("/storage/health", VIEWER, health::report),
+                get("/storage/health", VIEWER, exchange -> health.report(exchange, survey)),
                 get("/storage/health/live", PROBE, health::live),
                 get("/storage/health/ready", PROBE, health::ready),
                 get("/storage/volumes", SIGNED_IN, volumes::list),

@@ -37,13 +37,16 @@ public final class Moorage {
     /** The status.startTime of such a Restore. After a rollback, an earlier operator would fail on a status that has none. */
     public static final String NOT_STARTED = "9999-01-01T00:00:00Z";
 
-    /** Type of a StorageCluster's condition: disks fill up, or Volumes were promised too much. */
+    /** Type of a condition: the disks of a StorageCluster fill up or are overcommitted, or a Volume is near or at its quota. */
     public static final String SPACE_LOW = "SpaceLow";
 
     /** Reason of a condition: the sizes of Volumes exceed spec.storage.overcommitPercent. */
     public static final String OVERCOMMITTED = "Overcommitted";
 
-    /** Annotation: while it is "true", the operator does not change the resource. */
+    /** Label and annotation of a Backup that a ScheduledBackup created: the schedule's name, which the label shortens to 63 characters. */
+public static final String BACKUP_SCHEDULE = "moorage.io/backup-schedule";
+
+/** Annotation: while it is "true", the operator does not change the resource. */
     public static final String PAUSE_ANNOTATION = "moorage.io/pause";
 
     /** Annotation of a StorageUser: a new value makes the operator create new keys. */

@@ -15,7 +15,7 @@ public record VolumeStatus(
         Long observedGeneration,
 
         @JsonPropertyDescription(
-                "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec).")
+                "Conditions of the types Ready, Progressing (the operator is changing something), Degraded (it works, but differs from the spec) and SpaceLow (it is nearly full, or full; absent until that first happens).")
         List<Condition> conditions,
 
         @JsonPropertyDescription("Id of the volume in its group. Absent until the volume has been created.")

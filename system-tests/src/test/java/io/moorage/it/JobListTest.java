@@ -238,10 +238,10 @@ class JobListTest {
                 .setFailingSinceMs(System.currentTimeMillis())
                 .build();
         jobs = List.of(BACKUP, FAILING, recent);
-        assertThat(moorage("status").lines().filter(line -> line.startsWith("Jobs: ")))
+        assertThat(moorage("status").lines().filter(line -> line.contains(" has failed since ")))
                 .singleElement()
                 .asString()
-                .startsWith("Jobs: rewrite of " + ODD_ESCAPED + " has failed");
+                .startsWith("  Rewrite of " + ODD_ESCAPED + " has failed");
     }
 
     @Test

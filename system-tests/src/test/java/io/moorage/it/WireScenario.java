@@ -51,7 +51,7 @@ final class WireScenario {
             "s3Endpoint",
             "clockAheadMs",
             "reclaimableBytes",
-            "freeing",
+            "freeing", "findings",
             "checks",
             "rules");
 

@@ -1,5 +1,6 @@
 package io.moorage.admin.control;
 
+import io.moorage.protocol.v1.Volume;
 import io.moorage.admin.audit.ContentCheck;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.client.MoorageException;
@@ -172,6 +173,9 @@ public interface ControlPlane extends AutoCloseable {
     Optional<VolumeRef> resolve(String volume);
 
     List<ManagedVolume> volumes();
+
+/** Returns a volume as its group has it, with the quotas that are in effect; empty if the group does not answer. */
+Optional<Volume> stored(ManagedVolume volume);
 
     Optional<ManagedVolume> volume(String name);
 

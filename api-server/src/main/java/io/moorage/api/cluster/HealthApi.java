@@ -1,5 +1,7 @@
 package io.moorage.api.cluster;
 
+import io.moorage.api.findings.HealthSurvey;
+import io.moorage.api.findings.Availability;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.ControlPlane.ManagedNode;
@@ -29,15 +31,11 @@ import java.util.stream.Collectors;
 
 /** Liveness and readiness of this server, and the health of the whole cluster, at /storage/health. */
 public final class HealthApi {
-    private static final int MAX_NAMED_VOLUMES = 10;
     private static final long MIN_SHOWN_BYTES = 1 << 20;
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
     /** Readiness needs no credentials, so the cluster's answer is cached for this time. */
     private static final long PROBE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    private static final Duration ELECTION_PATIENCE = Duration.ofSeconds(3);
-    private static final Duration ELECTION_POLL = Duration.ofMillis(250);
 
     private final ControlPlane plane;
     private final Policies policies;
@@ -101,79 +99,19 @@ public final class HealthApi {
         }
     }
 
-    /** Names the volumes that may have lost files; "" if there are none. */
-    private static String possibleLoss(ClusterSnapshot cluster, List<ManagedVolume> volumes) {
-        List<String> names = volumes.stream()
-                .filter(volume -> volume.phase() == ManagedVolume.Phase.DEGRADED && volume.group() != null)
-                .filter(volume ->
-                        cluster.possibleLoss(volume.group(), volume.volume()).isPresent())
-                .map(volume -> volume.volume().getSpec().getName())
-                .toList();
-        return names.isEmpty()
-                ? ""
-                : "files may be unreadable; run `moorage fsck` for "
-                        + names.stream().limit(MAX_NAMED_VOLUMES).collect(Collectors.joining(", "))
-                        + (names.size() > MAX_NAMED_VOLUMES
-                                ? " and " + (names.size() - MAX_NAMED_VOLUMES) + " more volumes"
-                                : "");
-    }
+        /** Answers with the findings, and with the volumes and nodes. */
+public void report(HttpExchange exchange, HealthSurvey survey) throws IOException {
+Availability seen = Availability.of(plane);
+ClusterSnapshot cluster = seen.cluster();
+boolean unavailable = seen.status().equals("Unavailable");
+Users.ClusterRole role = exchange.authorizer().principal().clusterRole();
+// They quote grants and policies, which only administrators may read.
+boolean showsRules = !unavailable && role == Users.ClusterRole.ADMIN;
+List<String> names = seen.volumes().stream().map(volume -> volume.volume().getSpec().getName()).toList();
+exchange.json(200, new HealthReport(seen.status(), seen.reason(), plane.rebalancing(), plane.healing(), spaceWarning(cluster), publicVolumes(seen.volumes()), showsRules ? rules.list(names) : List.of(), seen.volumes().stream().map(VolumeJson::of).toList(), NodesApi.json(seen.nodes()), freeing(cluster), unavailable ? List.of() : runningChecks.get(), plane.isUnreachable(), survey.findings(seen, role)));
+}
 
-    /**
-     * Reports Unavailable if a volume is, or if the volumes are not known; Degraded if a volume is, a node does not answer, a group
-     * lacks a member, or the control plane has trouble; else Ready.
-     */
-    public void report(HttpExchange exchange) throws IOException {
-        boolean unavailable = false;
-        boolean degraded = false;
-        String reason = "";
-        List<ManagedVolume> volumes = List.of();
-        try {
-            volumes = volumesAfterElections();
-            unavailable = volumes.stream().anyMatch(volume -> volume.phase() == ManagedVolume.Phase.UNAVAILABLE);
-            degraded = volumes.stream().anyMatch(volume -> volume.phase() == ManagedVolume.Phase.DEGRADED);
-        } catch (MoorageException e) {
-            unavailable = true;
-            reason = e.getMessage();
-        }
-        List<ManagedNode> nodes = plane.nodes();
-        degraded |= nodes.stream().anyMatch(node -> !node.view().reachable());
-        ClusterSnapshot cluster =
-                new ClusterSnapshot(nodes.stream().map(ManagedNode::view).toList());
-        String stopped = cluster.groups().stream()
-                .flatMap(group -> new DamagedReplicas(group).advice().stream())
-                .findFirst()
-                .orElse(unavailable ? stoppedReplica(cluster) : "");
-        for (String trouble :
-                List.of(stopped, possibleLoss(cluster, volumes), plane.trouble(), plane.missingReplicas())) {
-            if (!trouble.isEmpty()) {
-                degraded = true;
-                reason = reason.isEmpty() ? trouble : reason + "; " + trouble;
-            }
-        }
-
-        // They quote grants and policies, which only administrators may read.
-        boolean showsRules = !unavailable && exchange.authorizer().principal().clusterRole() == Users.ClusterRole.ADMIN;
-        List<String> names = volumes.stream()
-                .map(volume -> volume.volume().getSpec().getName())
-                .toList();
-        exchange.json(
-                200,
-                new HealthReport(
-                        unavailable ? "Unavailable" : degraded ? "Degraded" : "Ready",
-                        reason,
-                        plane.rebalancing(),
-                        plane.healing(),
-                        spaceWarning(cluster),
-                        publicVolumes(volumes),
-                        showsRules ? rules.list(names) : List.of(),
-                        volumes.stream().map(VolumeJson::of).toList(),
-                        NodesApi.json(nodes),
-                        freeing(cluster),
-                        unavailable ? List.of() : runningChecks.get(),
-                        plane.isUnreachable()));
-    }
-
-    /**
+/**
      * Says how much deleted data is still on the disks, from the nodes' counters; "" if there is next to none. The outboxes of home groups
      * do not know the sizes of the extents that they release.
      */
@@ -197,41 +135,6 @@ public final class HealthApi {
                 ? recorded
                 : "the disk of " + String.join(", ", cluster.fullNodes())
                         + " is full, and takes no new data; delete data or other files from it, or enlarge it";
-    }
-
-    /** Says why a replica has stopped, which explains an outage better than the missing leader does; "" if none has. */
-    private static String stoppedReplica(ClusterSnapshot cluster) {
-        for (GroupSnapshot group : cluster.groups()) {
-            Optional<String> why = group.fullDisk()
-                    .or(() -> group.replicas().values().stream()
-                            .filter(replica -> replica.getState() == ReplicaState.REPLICA_STATE_FAILED)
-                            .findFirst()
-                            .map(replica -> "group " + group.id() + ": " + replica.getReason()));
-            if (group.leader().isEmpty() && why.isPresent()) {
-                return why.get();
-            }
-        }
-        return "";
-    }
-
-    /** A group has no leader while it elects one, as after each transfer of leadership. That is no outage, so this waits for it. */
-    private List<ManagedVolume> volumesAfterElections() {
-        long deadline = System.nanoTime() + ELECTION_PATIENCE.toNanos();
-        List<ManagedVolume> volumes = plane.volumes();
-        while (volumes.stream().anyMatch(HealthApi::isElecting) && System.nanoTime() - deadline < 0) {
-            Uninterruptibles.sleepUninterruptibly(ELECTION_POLL);
-            volumes = plane.volumes();
-        }
-        return volumes;
-    }
-
-    static boolean isElecting(ManagedVolume volume) {
-        long voters = volume.members().stream()
-                .filter(member ->
-                        member.state().equals("ready") || member.state().equals("catching-up"))
-                .count();
-        return volume.phase() == ManagedVolume.Phase.UNAVAILABLE
-                && 2 * voters > volume.members().size();
     }
 
     private Map<String, String> publicVolumes(List<ManagedVolume> volumes) {

@@ -1,5 +1,6 @@
 package io.moorage.api.cluster;
 
+import io.moorage.api.findings.ReportedState;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.sdk.model.ClusterState;
 import io.moorage.sdk.model.Protection;
@@ -10,10 +11,7 @@ import org.jspecify.annotations.NullMarked;
 
 /** What the custom resources say beyond the {@link io.moorage.admin.control.ControlPlane}. Methods throw {@link MoorageException}. Thread-safe. */
 @NullMarked
-public interface ResourceAccess {
-
-    /** Returns empty until Kubernetes has answered. Neither blocks nor throws. */
-    Optional<ClusterState> cluster();
+public interface ResourceAccess extends ReportedState {
 
     /** Returns what all replicas of all volumes take, as the operator last reported it; empty until that is known. Neither blocks nor throws. */
     OptionalLong storedBytes();

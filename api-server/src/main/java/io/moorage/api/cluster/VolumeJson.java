@@ -1,5 +1,7 @@
 package io.moorage.api.cluster;
 
+import io.moorage.sdk.model.Finding;
+import java.util.List;
 import com.google.common.base.Strings;
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.admin.placement.CodedSpace;
@@ -26,10 +28,10 @@ final class VolumeJson {
     private VolumeJson() {}
 
     static VolumeInfo of(ManagedVolume status) {
-        return of(status, null, null);
+        return of(status, null, null, null);
     }
 
-    static VolumeInfo of(ManagedVolume status, @Nullable String publicAccess, @Nullable BucketRules rules) {
+    static VolumeInfo of(ManagedVolume status, @Nullable String publicAccess, @Nullable BucketRules rules, @Nullable List<Finding> findings) {
         Volume volume = status.volume();
         var spec = volume.getSpec();
         Map<String, String> labels = new LinkedHashMap<>();
@@ -66,7 +68,7 @@ final class VolumeJson {
                 volume.getCreatedAtMs() == 0 ? null : Instant.ofEpochMilli(volume.getCreatedAtMs()),
                 volume.getVersion(),
                 usage(volume),
-                status(status),
+                status(status, findings),
                 publicAccess,
                 rules);
     }
@@ -108,7 +110,7 @@ final class VolumeJson {
                 usage.getKeptVersions());
     }
 
-    private static VolumeInfo.Status status(ManagedVolume status) {
+    private static VolumeInfo.Status status(ManagedVolume status, @Nullable List<Finding> findings) {
         String phase = status.phase().name();
         return new VolumeInfo.Status(
                 phase.charAt(0) + phase.substring(1).toLowerCase(Locale.ROOT),
@@ -122,7 +124,7 @@ final class VolumeJson {
                                 each.missingExtents(),
                                 each.state()))
                         .toList(),
-                status.mayHaveUnreadableFiles());
+                status.mayHaveUnreadableFiles(), findings);
     }
 
     private static String name(Consistency consistency) {

@@ -1,5 +1,6 @@
 package io.moorage.api.cluster;
 
+import io.moorage.api.findings.HealthSurvey;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.admin.control.ControlPlane;
@@ -48,8 +49,10 @@ public final class VolumesApi {
     private final AuthorizedVolumes sources;
     private final Policies policies;
     private final VolumeSettings settings;
+private final HealthSurvey survey;
 
-    public VolumesApi(AuthorizedVolumes sources, Policies policies, VolumeSettings settings) {
+    public VolumesApi(AuthorizedVolumes sources, Policies policies, VolumeSettings settings, HealthSurvey survey) {
+this.survey = survey;
         this.settings = settings;
         this.policies = policies;
         this.plane = sources.volumes().plane();
@@ -130,7 +133,7 @@ public final class VolumesApi {
 
     private VolumeInfo details(HttpExchange exchange, String name, Optional<ManagedVolume> status) {
         ManagedVolume volume = status.orElseThrow(() -> missing(name));
-        return VolumeJson.of(volume, publicAccess(policies, volume), rules(exchange, name));
+        return VolumeJson.of(volume, publicAccess(policies, volume), rules(exchange, name), survey.findingsOf(volume, exchange.authorizer().principal().clusterRole()));
     }
 
     /** Returns null if the settings of the volume cannot be read. */
@@ -145,7 +148,7 @@ public final class VolumesApi {
     }
 
     private VolumeInfo jsonWithAccess(ManagedVolume volume) {
-        return VolumeJson.of(volume, publicAccess(policies, volume), null);
+        return VolumeJson.of(volume, publicAccess(policies, volume), null, null);
     }
 
     /** Returns what opens a volume to everybody; "" if nothing does. */

@@ -272,7 +272,12 @@ final class ClusterWatch implements AutoCloseable {
         return volumes.getStore().list().stream().filter(this::belongsToCluster).toList();
     }
 
-    boolean belongsToCluster(Volume volume) {
+    boolean isOfOtherCluster(String name) {
+Volume volume = volumes.getStore().getByKey(namespace + "/" + name);
+return volume != null && !belongsToCluster(volume);
+}
+
+boolean belongsToCluster(Volume volume) {
         return volume.getSpec() != null
                 && volume.getSpec().clusterRef() != null
                 && cluster.equals(volume.getSpec().clusterRef().name());

@@ -1,5 +1,11 @@
 package io.moorage.api.kubernetes;
 
+import io.moorage.protocol.TimeScale;
+import java.util.ArrayList;
+import io.moorage.api.findings.ResourceSymptoms;
+import io.moorage.admin.findings.FindingKind;
+import io.moorage.admin.findings.Symptom;
+import java.time.Instant;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.base.Suppliers;
 import io.fabric8.kubernetes.api.model.Condition;
@@ -43,7 +49,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the watched StorageCluster and Volumes. Lists backups only when they are asked for, at most every 10 s. Thread-safe. */
+/** Reads the watched StorageCluster and Volumes. Lists other resources only when they are asked for, at most every 10 s. Thread-safe. */
 @NullMarked
 final class KubernetesResources implements ResourceAccess {
     private static final int MAX_BACKUPS = 10;
@@ -59,6 +65,7 @@ final class KubernetesResources implements ResourceAccess {
     private final ResourcePatcher patcher;
     private final boolean hasOperatorsRole;
     private final Supplier<Backups> backups;
+private final Supplier<List<Symptom>> listed;
 
     KubernetesResources(
             KubernetesConnection kubernetes, ClusterWatch watch, KubernetesErrors errors, boolean hasOperatorsRole) {
@@ -67,6 +74,7 @@ final class KubernetesResources implements ResourceAccess {
         this.errors = errors;
         this.patcher = new ResourcePatcher(new KubernetesErrors(true));
         this.hasOperatorsRole = hasOperatorsRole;
+this.listed = Suppliers.memoizeWithExpiration(new ListedSymptoms(kubernetes, watch)::list, TimeScale.pause(Duration.ofSeconds(BACKUPS_MAX_AGE_SECONDS)));
         this.backups = Suppliers.memoizeWithExpiration(this::listBackups, Duration.ofSeconds(BACKUPS_MAX_AGE_SECONDS));
     }
 
@@ -97,7 +105,19 @@ final class KubernetesResources implements ResourceAccess {
         });
     }
 
-    /** Counts erasure-coded bytes as copies, as which they are first written. */
+    @Override
+public List<Symptom> symptoms() {
+List<Symptom> found = new ArrayList<>(watch.cluster().map(cluster -> ResourceSymptoms.of(cluster, Instant.now())).orElseGet(() -> List.of(FindingKind.STATE_UNKNOWN.of("Kubernetes has not listed the StorageCluster"))));
+found.addAll(watch.trouble().isEmpty() ? listed.get() : List.of(FindingKind.STATE_UNKNOWN.of(watch.trouble())));
+return found;
+}
+
+@Override
+public List<Symptom> symptomsOf(String volume) {
+return watch.volume(volume).map(found -> ResourceSymptoms.of(found, Instant.now())).orElse(List.of());
+}
+
+/** Counts erasure-coded bytes as copies, as which they are first written. */
     @Override
     public OptionalLong storedBytes() {
         return watch.volumesKnown()

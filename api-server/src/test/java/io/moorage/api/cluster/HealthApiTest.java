@@ -1,5 +1,6 @@
 package io.moorage.api.cluster;
 
+import io.moorage.api.findings.Availability;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.admin.control.ManagedVolume;
@@ -54,6 +55,6 @@ class HealthApiTest {
                 .map(state -> new ReplicaStatus("node", "id", "follower", 0, 0, state))
                 .toList();
         ManagedVolume volume = new ManagedVolume(Volume.getDefaultInstance(), null, members.size(), phase, "", members);
-        assertThat(HealthApi.isElecting(volume)).isEqualTo(isElecting);
+        assertThat(Availability.isElecting(volume)).isEqualTo(isElecting);
     }
 }

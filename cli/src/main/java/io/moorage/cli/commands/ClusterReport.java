@@ -1,5 +1,6 @@
 package io.moorage.cli.commands;
 
+import io.moorage.sdk.model.Finding;
 import io.moorage.admin.control.ControlPlane.ManagedNode;
 import io.moorage.api.cluster.NodesApi;
 import io.moorage.api.config.ApiConfig;
@@ -45,6 +46,7 @@ import java.util.stream.Stream;
  * @param apiServers empty for a remote cluster
  * @param supervisor null for a remote cluster
  * @param volumes as the API describes them
+ * @param findings null unless an API server has reported them
  */
 record ClusterReport(
         String directory,
@@ -61,7 +63,7 @@ record ClusterReport(
         List<ProcessReport> nodes,
         List<ProcessReport> apiServers,
         ProcessReport supervisor,
-        List<VolumeInfo> volumes) {
+        List<VolumeInfo> volumes, List<Finding> findings) {
 
     private static final HealthReport NO_REPORT =
             new HealthReport("Unavailable", "", "", "", "", Map.of(), List.of(), List.of(), List.of());
@@ -186,7 +188,7 @@ record ClusterReport(
                 nodes,
                 apiServers(cluster),
                 process(cluster, cluster.supervisor(), null),
-                health.volumes());
+                health.volumes(), health.findings());
     }
 
     /** Reports on a remote cluster. @throws Failure if its API server does not answer */
@@ -210,7 +212,7 @@ record ClusterReport(
                 nodes,
                 List.of(),
                 null,
-                health.volumes());
+                health.volumes(), health.findings());
     }
 
     private static List<ProcessReport> apiServers(LocalCluster cluster) throws IOException {
@@ -310,6 +312,7 @@ record ClusterReport(
         json.put("api", api);
         json.put("status", status);
         json.put("reason", reason);
+json.put("findings", findings);
         json.put("rebalancing", rebalancing);
         json.put("healing", healing);
         json.put("spaceWarning", spaceWarning);

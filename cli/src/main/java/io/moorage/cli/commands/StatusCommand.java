@@ -1,5 +1,7 @@
 package io.moorage.cli.commands;
 
+import io.moorage.sdk.model.Finding;
+import io.moorage.cli.Session;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
@@ -25,8 +27,8 @@ import picocli.CommandLine.Option;
 @Command(
         name = "status",
         description = {
-            "Shows the state of a cluster: its nodes, their disks, its volumes, deleted data that waits to be freed,"
-                    + " the progress of healing, fsck, backups and restores, and jobs that have failed for a minute.",
+            "Shows the state of a cluster: its findings, nodes, disks and volumes, deleted data that waits to be freed,"
+                    + " and the progress of healing, fsck, backups and restores.",
             "",
             "LEADS: Raft groups that the node leads, of those that it replicates. LAG: committed log entries that it"
                     + " has not"
@@ -148,14 +150,12 @@ public final class StatusCommand extends CliCommand {
     private void print(ClusterReport report, Jobs jobs) {
         session.print((report.directory() == null ? "Cluster" : "Cluster in " + report.directory()) + ", API "
                 + report.api() + ": " + report.status()
-                + (report.reason().isEmpty() ? "" : " (" + report.reason() + ")"));
+                + (report.reason().isEmpty() ? "" : " (" + report.reason() + ")") + (report.findings() == null || report.findings().isEmpty() ? "" : ", with " + Units.count(report.findings().size(), "finding", "findings")));
         if (report.nodes().size() == 1) {
             session.print(
                     "There is one copy of the data: only a backup or a second site survives the loss of its disk.");
         }
-        if (!report.spaceWarning().isEmpty()) {
-            session.print("Space is low: " + report.spaceWarning());
-        }
+        
         if (!report.freeing().isEmpty()) {
             session.print("Freeing: " + report.freeing());
         }
@@ -169,16 +169,8 @@ public final class StatusCommand extends CliCommand {
                 .forEach(work -> session.print("Running: " + work));
         report.publicVolumes().forEach((volume, why) -> session.print("Public: " + volume + ", " + why));
         report.ruleWarnings().forEach(warning -> session.print("Check " + warning));
-        jobs.problems().forEach(problem -> session.print("Jobs: " + problem));
-        for (ClusterReport.ProcessReport process : report.nodes()) {
-            long aheadMs = process.hasReport() ? process.node().clockAheadMs() : 0;
-            if (aheadMs != 0) {
-                session.print("Clock: that of " + process.name() + " is "
-                        + Units.duration(Duration.ofMillis(aheadMs).abs()) + (aheadMs > 0 ? " ahead of" : " behind")
-                        + " the API server's; synchronize the clocks");
-            }
-        }
-        session.print("");
+        if (report.findings() == null) { printWithoutFindings(report, jobs); } else { printFindings(session, report.findings()); }
+session.print("");
         session.print(nodes(report));
         if (!report.volumes().isEmpty()) {
             session.print("");
@@ -189,7 +181,34 @@ public final class StatusCommand extends CliCommand {
         }
     }
 
-    private static Table nodes(ClusterReport report) {
+    static void printFindings(Session session, List<Finding> findings) {
+for (Finding finding : findings) {
+session.print("");
+session.print(capitalize(finding.severity()) + ": " + finding.resource() + ", " + finding.reason());
+Stream.of(capitalize(finding.message()), finding.remedy(), finding.runbook()).forEach(line -> session.print("  " + line));
+}
+}
+
+/** Leaves a first word alone that may be a name or a field. */
+private static String capitalize(String text) {
+return text.matches("(?s)[a-z]+( .*)?") ? Character.toUpperCase(text.charAt(0)) + text.substring(1) : text;
+}
+
+/** Prints what is known if the API server is of an earlier release, or does not answer. */
+private void printWithoutFindings(ClusterReport report, Jobs jobs) {
+if (!report.spaceWarning().isEmpty()) { session.print("Space is low: " + report.spaceWarning()); }
+jobs.problems().forEach(problem -> session.print("Jobs: " + problem));
+        for (ClusterReport.ProcessReport process : report.nodes()) {
+            long aheadMs = process.hasReport() ? process.node().clockAheadMs() : 0;
+            if (aheadMs != 0) {
+                session.print("Clock: that of " + process.name() + " is "
+                        + Units.duration(Duration.ofMillis(aheadMs).abs()) + (aheadMs > 0 ? " ahead of" : " behind")
+                        + " the API server's; synchronize the clocks");
+            }
+        }
+        }
+
+private static Table nodes(ClusterReport report) {
         Table table = new Table()
                 .row("NODE", "PID", "STATE", "ADDRESS", "LEADS", "LAG", "MISSING", "STORED", "FREE", "UNVERIFIED");
         List<ClusterReport.ProcessReport> processes = new ArrayList<>(report.nodes());

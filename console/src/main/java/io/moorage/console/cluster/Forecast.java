@@ -1,5 +1,6 @@
 package io.moorage.console.cluster;
 
+import io.moorage.api.findings.HealthSurvey;
 import io.moorage.console.web.Words;
 import io.moorage.sdk.model.ClusterState;
 import io.moorage.sdk.model.TrafficReport.Growth;
@@ -10,26 +11,20 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How long the free space lasts at the present growth. Both the tile and the headline of the overview come from it.
+ * How long the free space lasts at the present growth. The overview shows it in a tile.
  *
  * @param growth null while it is being measured
  * @param isFull whether a node refuses new data already
  */
 @NullMarked
 public record Forecast(ClusterState cluster, @Nullable Growth growth, boolean isFull) {
-    /** As for the alert MoorageDiskFillsUp. */
-    private static final Duration WARN_WITHIN = Duration.ofDays(4);
+    
 
     /** Beyond this, the forecast says no more than "a long time". */
     private static final Duration HORIZON = Duration.ofDays(365);
 
     private Optional<Duration> timeLeft() {
-        if (isFull || growth == null || growth.bytesPerDay() <= 0 || cluster.capacityBytes() == 0) {
-            return Optional.empty();
-        }
-        double days = (cluster.capacityBytes() - cluster.usedBytes()) / (double) growth.bytesPerDay();
-        return Optional.of(
-                Duration.ofSeconds(Math.round(days * Duration.ofDays(1).toSeconds())));
+        return isFull || growth == null ? Optional.empty() : HealthSurvey.untilFull(cluster, growth);
     }
 
     public String untilFull() {
@@ -58,13 +53,5 @@ public record Forecast(ClusterState cluster, @Nullable Growth growth, boolean is
                         .toSeconds());
     }
 
-    Optional<Finding> finding() {
-        return timeLeft()
-                .filter(left -> left.compareTo(WARN_WITHIN) < 0)
-                .map(left -> new Finding(
-                        false,
-                        "at the present growth, the disks are full in " + untilFull(),
-                        "Raise spec.storage.size or add a node, unless the growth will end before that.",
-                        "MoorageDiskFillsUp"));
-    }
+    
 }

@@ -1,5 +1,7 @@
 package io.moorage.console.cluster;
 
+import java.util.Objects;
+import io.moorage.sdk.model.Finding;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.console.web.ApiCalls;
@@ -63,9 +65,7 @@ public record OverviewPage(
     }
 
     public List<Finding> findings() {
-        return Stream.concat(Finding.of(health, cluster.conditions(), jobs).stream(), forecast().finding().stream())
-                .map(finding -> cluster.oneProcess() ? finding.inOneProcess() : finding)
-                .toList();
+        return Objects.requireNonNull(health.findings());
     }
 
     public long storedBytes() {

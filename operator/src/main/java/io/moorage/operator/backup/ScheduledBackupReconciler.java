@@ -1,5 +1,6 @@
 package io.moorage.operator.backup;
 
+import io.moorage.admin.findings.FindingKind;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
@@ -66,8 +67,7 @@ import java.util.stream.Collectors;
         informer = @Informer(onUpdateFilter = UserChangeFilter.class))
 @GradualRetry(maxAttempts = -1, initialInterval = 1000, intervalMultiplier = 2, maxInterval = 60_000)
 public final class ScheduledBackupReconciler implements Reconciler<ScheduledBackup> {
-    /** Label and annotation of a Backup that a schedule created: its name, which the label shortens to 63 characters. */
-    static final String SCHEDULE = "moorage.io/backup-schedule";
+    static final String SCHEDULE = Moorage.BACKUP_SCHEDULE;
     /** Annotation of such a Backup: when it was due. */
     private static final String DUE = "moorage.io/scheduled-at";
     /** Annotation of such a Backup: how many were due then. A run is not complete just because its failed Backup was deleted. */
@@ -134,7 +134,7 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
         } catch (IllegalArgumentException e) {
             Explanation why = new Explanation("InvalidSchedule", e.getMessage());
             events.warning(schedule, why.reason(), why.message());
-            return write(schedule, status.nextScheduleTime(null), why, false, Optional.empty(), now);
+            return write(schedule, status.nextScheduleTime(null), why, Optional.empty(), Optional.empty(), now);
         }
         Collection<Backup> backups = new ArrayList<>();
         for (Backup backup : context.getSecondaryResources(Backup.class)) {
@@ -185,7 +185,7 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
                 : status.lastSuccessfulTime();
         Optional<Instant> overdueSince =
                 isReady || status.lastScheduleTime() == null ? Optional.empty() : cron.after(Instant.parse(former));
-        return write(schedule, status, state, isReady, overdueSince, now).rescheduleAfter(wait);
+        return write(schedule, status, state, failureSinceSuccess(status.lastSuccessfulTime(), backups), overdueSince, now).rescheduleAfter(wait);
     }
 
     private static Explanation state(ScheduledBackupStatusBuilder status, Collection<Backup> backups) {
@@ -208,7 +208,18 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
                         "Running", "the backups that were due at " + status.lastScheduleTime() + " are being made");
     }
 
-    private static boolean isComplete(List<Backup> run) {
+    /** A failure counts until a later run has succeeded: also while its Backup is retried, and when the next run has begun. */
+private static Optional<Explanation> failureSinceSuccess(String lastSuccess, Collection<Backup> backups) {
+return backups.stream()
+.filter(backup -> lastSuccess == null || due(backup).isAfter(Instant.parse(lastSuccess)))
+.filter(backup -> backup.getStatus() != null && !isComplete(backup) && !BackupReconciler.isCopying(backup))
+.sorted(Comparator.comparing(ScheduledBackupReconciler::due).reversed().thenComparing(backup -> backup.getMetadata().getName()))
+.flatMap(backup -> StatusConditions.find(backup.getStatus().conditions(), BackupReconciler.isStored(backup) ? Moorage.DEGRADED : Moorage.READY).stream()
+.map(why -> new Explanation(FindingKind.BACKUP_FAILING.reason(), "no run has succeeded " + (lastSuccess == null ? "yet" : "since " + lastSuccess) + "; Backup " + backup.getMetadata().getName() + ": " + why.getMessage())))
+.findFirst();
+}
+
+private static boolean isComplete(List<Backup> run) {
         String size = Integer.toString(run.size());
         // Backups that an earlier build created lack RUN_SIZE.
         return run.stream().allMatch(ScheduledBackupReconciler::isComplete)
@@ -339,17 +350,15 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
             ScheduledBackup schedule,
             ScheduledBackupStatusBuilder status,
             Explanation state,
-            boolean isReady,
-            Optional<Instant> overdueSince,
+            Optional<Explanation> failure, Optional<Instant> overdueSince,
             Instant now) {
         Long generation = schedule.getMetadata().getGeneration();
         boolean isRunning = state.reason().equals("Running");
         Optional<Explanation> degraded = FAILURES.contains(state.reason())
                 ? Optional.of(state)
-                : Optional.ofNullable(status.maintenanceFailure())
-                        .map(why -> new Explanation(RepositoryMaintenance.FAILED, why));
+                : Optional.ofNullable(status.maintenanceFailure()).map(why -> new Explanation(RepositoryMaintenance.FAILED, why)).or(() -> failure);
         StatusConditions conditions = new StatusConditions(status.conditions(), generation, now)
-                .set(Moorage.READY, isReady, state)
+                .set(Moorage.READY, state.reason().equals("Complete"), state)
                 .set(Moorage.PROGRESSING, isRunning, isRunning ? state : StatusConditions.IDLE)
                 .set(
                         Moorage.DEGRADED,

@@ -53,7 +53,8 @@ final class ClusterConditions {
         Optional<String> podProblem = PodProblems.first(round.nodePods, round.claims);
         setReady(conditions, round, api, podProblem);
         setProgressing(conditions, round, paused);
-        setDegraded(conditions, round, nodes, podProblem);
+        Optional<Explanation> problem = ClusterProblems.of(round, nodes).stream().findFirst();
+conditions.set(Moorage.DEGRADED, problem.isPresent(), problem.orElse(new Explanation("Whole", "all replicas of all groups are up to date")));
         setSpaceLow(
                 conditions,
                 cluster.getSpec(),
@@ -205,48 +206,6 @@ final class ClusterConditions {
                     round.format.waitsFor().get());
         } else {
             conditions.set(Moorage.PROGRESSING, false, "Settled", "nothing to change");
-        }
-    }
-
-    private static void setDegraded(
-            StatusConditions conditions, ClusterRound round, List<NodeStatus> nodes, Optional<String> podProblem) {
-        List<String> silent = nodes.stream()
-                .filter(node -> node.silentSince() != null)
-                .map(NodeStatus::name)
-                .toList();
-        List<String> full = nodes.stream()
-                .filter(node -> node.state().equals("Full"))
-                .map(NodeStatus::name)
-                .toList();
-        if (round.nodeRefusal.isPresent()) {
-            // Other problems, such as groups that cannot be created, follow from this one.
-            conditions.set(Moorage.DEGRADED, true, PodRefusals.REASON, round.nodeRefusal.get());
-        } else if (!round.problems.isEmpty()) {
-            Explanation first = round.problems.get(0);
-            conditions.set(Moorage.DEGRADED, true, first.reason(), first.message());
-        } else if (podProblem.isPresent()) {
-            conditions.set(Moorage.DEGRADED, true, "PodsNotRunning", podProblem.get());
-        } else if (!silent.isEmpty()) {
-            conditions.set(Moorage.DEGRADED, true, "NodesSilent", "storage nodes do not answer: " + silent);
-        } else if (!full.isEmpty()) {
-            conditions.set(
-                    Moorage.DEGRADED,
-                    true,
-                    "DisksFull",
-                    "storage nodes refuse new data, because their disks are full: " + full + "; "
-                            + round.remedies().moreSpace(round.cluster.getSpec()) + ", or delete data");
-        } else if (!round.groupProblems.isEmpty()) {
-            conditions.set(Moorage.DEGRADED, true, "ReplicasNotReady", round.groupProblems.get(0));
-        } else if (round.apiRefusal.isPresent()) {
-            conditions.set(Moorage.DEGRADED, true, PodRefusals.REASON, round.apiRefusal.get());
-        } else if (round.moverProblem.isPresent()) {
-            conditions.set(
-                    Moorage.DEGRADED,
-                    true,
-                    MOVER_NOT_RUNNING,
-                    "backups, replication and other jobs wait for the mover (spec.mover): " + round.moverProblem.get());
-        } else {
-            conditions.set(Moorage.DEGRADED, false, "Whole", "all replicas of all groups are up to date");
         }
     }
 

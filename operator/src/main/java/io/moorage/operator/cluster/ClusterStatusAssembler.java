@@ -96,7 +96,7 @@ final class ClusterStatusAssembler {
         return StorageClusterStatusBuilder.builder()
                 .observedGeneration(cluster.getMetadata().getGeneration())
                 .conditions(ClusterConditions.conditions(round, nodes, api, paused))
-                .readyNodes(ready)
+                .furtherProblems(ClusterProblems.of(round, nodes).stream().skip(1).map(problem -> new StorageClusterStatus.FurtherProblem(problem.reason(), problem.message())).toList()).readyNodes(ready)
                 .selector(selector(cluster))
                 .image(common(round.nodePods.stream()
                         .flatMap(pod -> pod.getSpec().getContainers().stream())

@@ -1,5 +1,7 @@
 package io.moorage.operator.common;
 
+import java.util.function.Supplier;
+import io.moorage.protocol.tls.TlsIdentity;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
@@ -9,6 +11,7 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param restUrl and {@code s3Url}: as users' Secrets and the status name them
  * @param hosts further host names and IP addresses in the certificate of the API server
+ * @param certificates returns those that the API server presents, which may be the user's own
  */
 @NullMarked
-public record OneProcess(String restUrl, String s3Url, List<String> hosts) {}
+public record OneProcess(String restUrl, String s3Url, List<String> hosts, Supplier<List<TlsIdentity>> certificates) {}

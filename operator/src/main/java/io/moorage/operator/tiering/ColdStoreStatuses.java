@@ -75,7 +75,7 @@ public final class ColdStoreStatuses {
                         .equals(movedTo)) {
                     String problem = "keep " + store.url() + ", because no audit has found all objects in " + movedTo
                             + " yet; if this lasts, copy the objects again";
-                    statuses.add(new ColdStoreStatus(store, 0L, problem, null, keptId));
+                    statuses.add(new ColdStoreStatus(store, 0L, problem, null, keptId, movedTo));
                 }
                 continue;
             }
@@ -138,8 +138,8 @@ public final class ColdStoreStatuses {
                     .description("Bytes of all volumes in a cold store")
                     .tags(tags)
                     .register(registry));
-            state.gauges.add(Gauge.builder("moorage.cold.store.healthy", () -> status.problem() == null ? 1 : 0)
-                    .description("0 if status.coldStores names a problem of a cold store, else 1")
+            state.gauges.add(Gauge.builder("moorage.cold.store.healthy", () -> status.fails() ? 0 : 1)
+                    .description("0 if status.coldStores names a failure of a cold store, else 1")
                     .tags(tags)
                     .register(registry));
         }

@@ -111,7 +111,7 @@ public final class TierPolicies {
         }
         target.ifPresent(used::add);
         return TierTypes.statusOf(cluster).stream()
-                .filter(status -> status.problem() != null && used.contains(id(cluster, status.store())))
+                .filter(status -> status.fails() && used.contains(id(cluster, status.store())))
                 .map(status -> new Explanation(
                         "ColdStoreFailing", "cold store " + status.store().name() + ": " + status.problem()))
                 .findFirst()

@@ -1,5 +1,9 @@
 package io.moorage.operator.volume;
 
+import io.moorage.admin.findings.FindingKind;
+import io.moorage.admin.findings.Symptom;
+import java.time.Instant;
+import io.moorage.admin.findings.VolumeLimits;
 import io.moorage.admin.placement.MisplacedExtents;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.Remedies;
@@ -85,18 +89,21 @@ record VolumeAssessment(
                 Optional.of(group),
                 Optional.of(volume),
                 notReady.isEmpty(),
-                notReady.orElse(new Explanation("Available", describeService(volume))),
+                notReady.orElse(new Explanation("Available", describeService(group, volume))),
                 progressing,
                 degraded(resource, cluster, group, volume),
                 progressing.isPresent() || notReady.isPresent() ? NextRound.AFTER_BACK_OFF : NextRound.ROUTINE);
     }
 
-    private static String describeService(io.moorage.protocol.v1.Volume volume) {
+    private static String describeService(GroupVolumes group, io.moorage.protocol.v1.Volume volume) {
         Phase restore = volume.getRestore().getPhase();
         if (restore == Phase.PHASE_CHECKING || restore == Phase.PHASE_WRITING) {
             return "it serves reads; writes wait until it is restored to an earlier state";
         }
-        return (volume.getReplication().getFence() == 0 ? "it serves reads and writes" : "it serves reads")
+        VolumeLimits limits = new VolumeLimits(volume);
+Optional<String> obstacle = limits.readOnly(Instant.now()).or(() -> limits.space().filter(space -> space.kind() == FindingKind.VOLUME_FULL)).map(Symptom::message)
+.or(() -> Optional.of("a disk of its group is full").filter(any -> group.group().hasFullMember()));
+return "it serves reads" + obstacle.map(why -> ", but " + why).orElse(volume.getReplication().getFence() == 0 ? " and writes" : "")
                 + (volume.hasCopying() ? ", while the records of its source are copied" : "")
                 + describeTree(volume);
     }

@@ -88,7 +88,7 @@ public final class TlsIdentity implements AutoCloseable {
     private byte[] keyFile = {};
     private byte[] authoritiesFile = {};
     /** What the last poll reported, so that the log has each problem once. */
-    private List<String> loggedProblems = List.of();
+    private volatile List<String> loggedProblems = List.of();
 
     private interface FileReader {
         void read() throws IOException, GeneralSecurityException;
@@ -308,7 +308,16 @@ public final class TlsIdentity implements AutoCloseable {
         return certificate.getNotAfter().toInstant();
     }
 
-    /** Stops reading the files. The managers stay usable. */
+    /** Returns for how long the certificate is valid in all. */
+public Duration lifetime() { return Duration.between(certificate.getNotBefore().toInstant(), expires()); }
+
+/** Names the place of the files, for messages. */
+public String directory() { return directory; }
+
+/** Says why the present files cannot be used, so that earlier ones stay in force. */
+public List<String> problems() { return List.copyOf(loggedProblems); }
+
+/** Stops reading the files. The managers stay usable. */
     @Override
     public void close() {
         poller.shutdownNow();

@@ -8,12 +8,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The health of the cluster.
  *
- * @param status Ready, Degraded or Unavailable
+ * @param status Ready, Degraded or Unavailable. It judges only nodes and replicas, so a Ready cluster can have findings
  * @param publicVolumes what opens each of them to everybody
  * @param ruleWarnings grants and rules that match nothing; only for administrators
  * @param freeing how much deleted data is still on the disks; "" if there is next to none
  * @param checks the progress of each running {@code fsck}
  * @param kubernetesUnreachable whether the API server that answers lacks its connection to the Kubernetes API
+ * @param findings all that is wrong, the worst first; null if the server is too old to report it
  */
 @NullMarked
 public record HealthReport(
@@ -28,7 +29,12 @@ public record HealthReport(
         List<NodeStatus> nodes,
         String freeing,
         List<String> checks,
-        boolean kubernetesUnreachable) {
+        boolean kubernetesUnreachable, @Omitted @Nullable List<Finding> findings) {
+/** For a server that reports no findings. */
+public HealthReport(String status, String reason, String rebalancing, String healing, String spaceWarning, Map<String, String> publicVolumes, List<String> ruleWarnings, List<VolumeInfo> volumes, List<NodeStatus> nodes, String freeing, List<String> checks, boolean kubernetesUnreachable) {
+this(status, reason, rebalancing, healing, spaceWarning, publicVolumes, ruleWarnings, volumes, nodes, freeing, checks, kubernetesUnreachable, null);
+}
+
 
     /** For an API server that reaches Kubernetes. */
     public HealthReport(
