@@ -20,6 +20,7 @@ tests:
       - {series: 'moorage_disk_capacity_bytes{namespace="storage", moorage_io_cluster="main", pod="main-node-1"}', values: '1000x211'}
       - {series: 'moorage_disk_free_bytes{namespace="storage", moorage_io_cluster="main", pod="main-node-1"}', values: '900-1x211'}
       - {series: 'moorage_cluster_last_round_seconds{namespace="storage", moorage_io_cluster="main"}', values: '0+60x211'}
+      - {series: 'moorage_findings{namespace="storage", moorage_io_cluster="main"}', values: '0x211'}
       - {series: 'moorage_certificate_expiry_seconds{namespace="storage", moorage_io_cluster="main", certificate="main-ca"}', values: '7776000-60x211'}
       - {series: 'moorage_certificate_lifetime_seconds{namespace="storage", moorage_io_cluster="main", certificate="main-ca"}', values: '7776000x211'}
     promql_expr_test:
@@ -257,6 +258,7 @@ tests:
   - name: a stuck update, and a spec that cannot be applied
     interval: 1m
     input_series:
+      - {series: 'moorage_findings{namespace="storage", moorage_io_cluster="main"}', values: '2x60'}
       - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x1500'}
       - {series: 'moorage_cluster_condition{namespace="storage", moorage_io_cluster="main", condition="Progressing", reason="UpdateStuck"}', values: '0x60'}
       - {series: 'moorage_cluster_condition{namespace="storage", moorage_io_cluster="main", condition="Degraded", reason="GroupsBlocked"}', values: '1x60'}
@@ -473,3 +475,63 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="MoorageMountErrors", alertstate="firing", severity="warning", node="a", volume="broken"}', value: 1}
           - {labels: 'ALERTS{alertname="MoorageMountDaemonDown", alertstate="firing", severity="critical", node="b"}', value: 1}
+  - name: findings alert once for all API servers, unless they have an alert of their own
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x60'}
+      - {series: 'moorage_finding{namespace="storage", moorage_io_cluster="main", resource="Volume/a", reason="VolumeFull", runbook="VolumeFull", severity="critical", pod="x"}', values: '1x60'}
+      - {series: 'moorage_finding{namespace="storage", moorage_io_cluster="main", resource="Volume/a", reason="VolumeFull", runbook="VolumeFull", severity="critical", pod="y"}', values: '1x60'}
+      - {series: 'moorage_finding{namespace="storage", moorage_io_cluster="main", resource="Snapshot/b", reason="StateLost", runbook="MoorageFinding", severity="warning"}', values: '1x60'}
+      - {series: 'moorage_finding{namespace="storage", moorage_io_cluster="main", reason="DisksFull", runbook="MoorageDiskFull", severity="critical"}', values: '1x60'}
+      - {series: 'moorage_disk_full{namespace="storage", moorage_io_cluster="main"}', values: '1x60'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageCriticalFinding", alertstate="firing", severity="critical", namespace="storage", moorage_io_cluster="main", resource="Volume/a", reason="VolumeFull", runbook="VolumeFull"}', value: 1}
+          - {labels: 'ALERTS{alertname="MoorageFinding", alertstate="firing", severity="warning", namespace="storage", moorage_io_cluster="main", resource="Snapshot/b", reason="StateLost", runbook="MoorageFinding"}', value: 1}
+          - {labels: 'ALERTS{alertname="MoorageDiskFull", alertstate="firing", severity="critical", namespace="storage", moorage_io_cluster="main"}', value: 1}
+  - name: all pods are gone for hours, and an API server returns
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x5 stale'}
+      - {series: 'moorage_cluster_last_round_seconds{namespace="storage", moorage_io_cluster="main"}', values: '0+60x5 stale'}
+      - {series: 'up{namespace="storage", moorage_io_cluster="main", app_kubernetes_io_component="api-server"}', values: '1x5 stale _x180 1x20'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 9m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageClusterSilent", alertstate="firing", severity="critical", namespace="storage", moorage_io_cluster="main"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 3h
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageClusterSilent", alertstate="firing", severity="critical", namespace="storage", moorage_io_cluster="main"}', value: 1}
+          - {labels: 'ALERTS{alertname="MoorageOperatorAbsent", alertstate="firing", severity="warning"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 190m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageOperatorAbsent", alertstate="firing", severity="warning"}', value: 1}
+  - name: a deleted cluster is silent, also when the operator stops later
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x90 stale'}
+      - {series: 'moorage_cluster_last_round_seconds{namespace="storage", moorage_io_cluster="main"}', values: '0+60x5 stale'}
+      - {series: 'up{namespace="storage", moorage_io_cluster="main", app_kubernetes_io_component="api-server"}', values: '1x5 stale'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 100m
+        exp_samples: []
+  - name: a ready cluster whose API servers are not scraped
+    interval: 1m
+    input_series:
+      - {series: 'up{job="moorage", namespace="moorage-system"}', values: '1x60'}
+      - {series: 'up{namespace="storage", moorage_io_cluster="main", app_kubernetes_io_component="api-server"}', values: '0x60'}
+      - {series: 'moorage_cluster_condition{namespace="storage", moorage_io_cluster="main", condition="Ready"}', values: '1x60'}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageFindingsAbsent", alertstate="firing", severity="warning", namespace="storage", moorage_io_cluster="main"}', value: 1}

@@ -292,7 +292,7 @@ groups:
         annotations:
           runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemoverdown
           summary: The mover of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} is down.
-          description: Files are served, but nothing is backed up, restored, replicated or moved.
+          description: Nothing is backed up, restored, replicated or moved.
       - alert: MoorageOperatorAbsent
         expr: absent(up{job="moorage", namespace="moorage-system"} == 1)
         for: 15m
@@ -301,7 +301,7 @@ groups:
         annotations:
           runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#moorageoperatorabsent
           summary: No Moorage operator is running.
-          description: Files are served, but nothing heals, scales or is updated.
+          description: Nothing heals, scales or is updated.
       - alert: MoorageClusterNotReconciled
         # The operator looks at each cluster every 10 seconds.
         expr: time() - max by (namespace, moorage_io_cluster) (moorage_cluster_last_round_seconds) > 600
@@ -312,7 +312,7 @@ groups:
           runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclusternotreconciled
           summary: >-
             The operator has not looked after {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} for {{ $value | humanizeDuration }}.
-          description: Files are served, but nothing heals, scales or is updated in this cluster.
+          description: Nothing heals, scales or is updated in this cluster.
       - alert: MoorageReconcilesFail
         # Single failures are retried, and have no consequences.
         expr: sum by (namespace, kind) (increase(operator_sdk_reconciliations_failed_total[15m])) > 10
@@ -393,3 +393,62 @@ groups:
           runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#mooragemountdaemondown
           summary: The mount daemon on {{ $labels.node }} does not answer.
           description: If it is down, all calls to the mounts of that machine wait.
+
+  # Every finding raises one of the first two alerts, unless the more exact alert that its label runbook names is active.
+  - name: moorage-findings
+    rules:
+      - alert: MoorageCriticalFinding
+        expr: >-
+          max by (namespace, moorage_io_cluster, resource, reason, runbook) (moorage_finding{severity="critical"})
+          unless on (namespace, runbook) label_replace(
+            ALERTS{alertname!="MoorageCriticalFinding", severity="critical"}, "runbook", "$1", "alertname", "(.*)"
+          )
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#{{ $labels.runbook | toLower }}
+          summary: "{{ $labels.resource }} of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} has the finding {{ $labels.reason }}."
+          description: The command "moorage status" and the console say what is wrong, and what to do.
+      - alert: MoorageFinding
+        expr: >-
+          max by (namespace, moorage_io_cluster, resource, reason, runbook) (moorage_finding{severity="warning"})
+          unless on (namespace, runbook) label_replace(
+            ALERTS{alertname!="MoorageFinding", severity="warning"}, "runbook", "$1", "alertname", "(.*)"
+          )
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#{{ $labels.runbook | toLower }}
+          summary: "{{ $labels.resource }} of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }} has the finding {{ $labels.reason }}."
+          description: The command "moorage status" and the console say what is wrong, and what to do.
+      - alert: MoorageClusterSilent
+        # Pods that are gone have no series, and only an operator can tell a deleted cluster from a lost one. So without an operator, the
+        # clusters of the last hour count, and the alert keeps itself active.
+        expr: >-
+          (
+            group by (namespace, moorage_io_cluster) (
+              max_over_time(moorage_cluster_last_round_seconds[1h]) or max_over_time(ALERTS{alertname="MoorageClusterSilent", alertstate="firing"}[1h])
+            ) unless on () up{job="moorage", namespace="moorage-system"} == 1
+            or group by (namespace, moorage_io_cluster) (up{app_kubernetes_io_component="api-server", moorage_io_cluster!=""})
+          )
+          unless on (namespace, moorage_io_cluster) (up{app_kubernetes_io_component="api-server"} == 1 or moorage_cluster_condition)
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclustersilent
+          summary: Neither an API server nor the operator reports on {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }}.
+          description: The cluster probably serves no requests.
+      - alert: MoorageFindingsAbsent
+        expr: >-
+          max by (namespace, moorage_io_cluster) (moorage_cluster_condition{condition="Ready"}) == 1
+          unless on (namespace, moorage_io_cluster) moorage_findings
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#stateunknown
+          summary: Prometheus gets no findings from the API servers of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }}.
+          description: Troubles such as a full volume raise no alert.

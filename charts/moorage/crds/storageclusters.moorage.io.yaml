@@ -2381,6 +2381,10 @@ spec:
                                                 type: integer
                                               signerName:
                                                 type: string
+                                              userAnnotations:
+                                                additionalProperties:
+                                                  type: string
+                                                type: object
                                             type: object
                                           secret:
                                             properties:
@@ -5210,6 +5214,10 @@ spec:
                                             type: integer
                                           signerName:
                                             type: string
+                                          userAnnotations:
+                                            additionalProperties:
+                                              type: string
+                                            type: object
                                         type: object
                                       secret:
                                         properties:
@@ -5685,6 +5693,8 @@ spec:
                       type: integer
                     id:
                       type: string
+                    movedTo:
+                      type: string
                     problem:
                       type: string
                     store:
@@ -5794,6 +5804,21 @@ spec:
                       type: string
                   required:
                   - name
+                  type: object
+                type: array
+              furtherProblems:
+                description: "Problems besides the one that the condition Degraded shows, one for each reason."
+                items:
+                  properties:
+                    message:
+                      description: The message that the condition would have.
+                      type: string
+                    reason:
+                      description: The reason that the condition would have.
+                      type: string
+                  required:
+                  - message
+                  - reason
                   type: object
                 type: array
               groups:
@@ -8409,6 +8434,10 @@ spec:
                                                 type: integer
                                               signerName:
                                                 type: string
+                                              userAnnotations:
+                                                additionalProperties:
+                                                  type: string
+                                                type: object
                                             type: object
                                           secret:
                                             properties:
@@ -11145,6 +11174,10 @@ spec:
                                             type: integer
                                           signerName:
                                             type: string
+                                          userAnnotations:
+                                            additionalProperties:
+                                              type: string
+                                            type: object
                                         type: object
                                       secret:
                                         properties:
@@ -11549,6 +11582,8 @@ spec:
                       type: integer
                     id:
                       type: string
+                    movedTo:
+                      type: string
                     problem:
                       type: string
                     store:
@@ -11650,6 +11685,18 @@ spec:
                       type: string
                   required:
                   - name
+                  type: object
+                type: array
+              furtherProblems:
+                items:
+                  properties:
+                    message:
+                      type: string
+                    reason:
+                      type: string
+                  required:
+                  - message
+                  - reason
                   type: object
                 type: array
               groups:

@@ -1039,7 +1039,7 @@ spec:
                 format: int64
                 type: integer
               conditions:
-                description: "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec). Deployment tools wait while Reconciling is true, and fail when Stalled is true."
+                description: "Conditions of the types Ready, Progressing (the operator is changing something), Degraded (it works, but differs from the spec) and SpaceLow (it is nearly full, or full; absent until that first happens). Deployment tools wait while Reconciling is true, and fail when Stalled is true."
                 items:
                   properties:
                     lastTransitionTime:
@@ -2300,7 +2300,7 @@ spec:
                 format: int64
                 type: integer
               conditions:
-                description: "Conditions of the types Ready, Progressing (the operator is changing something) and Degraded (it works, but differs from the spec). Deployment tools wait while Reconciling is true, and fail when Stalled is true."
+                description: "Conditions of the types Ready, Progressing (the operator is changing something), Degraded (it works, but differs from the spec) and SpaceLow (it is nearly full, or full; absent until that first happens). Deployment tools wait while Reconciling is true, and fail when Stalled is true."
                 items:
                   properties:
                     lastTransitionTime:

@@ -1,8 +1,5 @@
 package io.moorage.api;
 
-import java.util.Optional;
-import io.moorage.api.findings.FindingMetrics;
-import io.moorage.api.findings.HealthSurvey;
 import io.javalin.Javalin;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -24,6 +21,8 @@ import io.moorage.api.errors.Problem;
 import io.moorage.api.feed.Notifications;
 import io.moorage.api.feed.WebhookDelivery;
 import io.moorage.api.feed.WebhookRights;
+import io.moorage.api.findings.FindingMetrics;
+import io.moorage.api.findings.HealthSurvey;
 import io.moorage.api.http.AuditLog;
 import io.moorage.api.http.Listener;
 import io.moorage.api.http.RequestPipeline;
@@ -62,6 +61,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -99,7 +99,7 @@ public final class ApiServer implements AutoCloseable {
     private final BucketUpgrade bucketUpgrade;
     private final DayPublisher lifecycleDay;
     private final TrafficHistory traffic;
-private final FindingMetrics findings;
+    private final FindingMetrics findings;
     private final ConsoleMount console;
 
     /**
@@ -170,12 +170,19 @@ private final FindingMetrics findings;
                         .orElse(-1L),
                 () -> resources.storedBytes().orElse(-1),
                 InstantSource.system());
-        HealthSurvey survey = new HealthSurvey(plane, resources, this::certificates, () -> Optional.ofNullable(traffic.overview().growth()), InstantSource.system());
-findings = new FindingMetrics(plane, survey, registry);
-routes = RestRoutes.of(
+        HealthSurvey survey = new HealthSurvey(
+                plane,
+                resources,
+                this::certificates,
+                () -> Optional.ofNullable(traffic.overview().growth()),
+                InstantSource.system());
+        findings = new FindingMetrics(plane, survey, registry);
+        routes = RestRoutes.of(
                 new ServerApi(config, accessLog, this::scrape),
                 new BusiestApi(limiter.busiest()),
-                traffic, survey, new ResourcesApi(resources),
+                traffic,
+                survey,
+                new ResourcesApi(resources),
                 volumes,
                 settings,
                 users,
@@ -286,7 +293,7 @@ routes = RestRoutes.of(
 
     private synchronized String scrape() {
         findings.update();
-limiter.busiest().updateMetrics();
+        limiter.busiest().updateMetrics();
         return registry.scrape();
     }
 
@@ -295,9 +302,11 @@ limiter.busiest().updateMetrics();
         s3.setClusterKeys(source);
     }
 
-    List<TlsIdentity> certificates() { return List.copyOf(identities); }
+    List<TlsIdentity> certificates() {
+        return List.copyOf(identities);
+    }
 
-/** Adds metrics to those of this server. */
+    /** Adds metrics to those of this server. */
     public void export(MeterBinder metrics) {
         metrics.bindTo(registry);
     }

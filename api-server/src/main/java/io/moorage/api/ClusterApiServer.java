@@ -1,6 +1,5 @@
 package io.moorage.api;
 
-import java.util.List;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.http.RequestQueue;
@@ -13,6 +12,7 @@ import io.moorage.client.cache.ExtentCache;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.util.Collection;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -69,9 +69,11 @@ public final class ClusterApiServer implements AutoCloseable {
     }
 
     /** Returns the certificates that this server presents. */
-public List<TlsIdentity> certificates() { return server.certificates(); }
+    public List<TlsIdentity> certificates() {
+        return server.certificates();
+    }
 
-/** Adds metrics to those of this server. */
+    /** Adds metrics to those of this server. */
     public void export(MeterBinder metrics) {
         server.export(metrics);
     }

@@ -1,6 +1,5 @@
 package io.moorage.api;
 
-import io.moorage.api.findings.HealthSurvey;
 import static io.moorage.api.rest.RestFrontEnd.Route.delete;
 import static io.moorage.api.rest.RestFrontEnd.Route.get;
 import static io.moorage.api.rest.RestFrontEnd.Route.head;
@@ -38,6 +37,7 @@ import io.moorage.api.files.ChecksApi;
 import io.moorage.api.files.FileReads;
 import io.moorage.api.files.FileWrites;
 import io.moorage.api.files.UnlockedVersionsApi;
+import io.moorage.api.findings.HealthSurvey;
 import io.moorage.api.fs.ExclusiveMountsApi;
 import io.moorage.api.fs.MountsApi;
 import io.moorage.api.history.HistoryApi;
@@ -69,7 +69,8 @@ final class RestRoutes {
     static List<Route> of(
             ServerApi server,
             BusiestApi busiest,
-            TrafficHistory traffic, HealthSurvey survey,
+            TrafficHistory traffic,
+            HealthSurvey survey,
             ResourcesApi resources,
             VolumeAccess access,
             VolumeSettings settings,
@@ -89,7 +90,8 @@ final class RestRoutes {
                         users,
                         new WebhookRights(access, users, policies)::paused,
                         checks::describe),
-                survey, new VolumesApi(volumes, policies, settings, survey),
+                survey,
+                new VolumesApi(volumes, policies, settings, survey),
                 new UsersApi(users, policies)));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));
         routes.add(get("/storage/traffic", VIEWER, exchange -> exchange.json(200, traffic.overview())));
@@ -104,7 +106,12 @@ final class RestRoutes {
     }
 
     private static List<Route> administration(
-            ServerApi server, ControlPlane plane, HealthApi health, HealthSurvey survey, VolumesApi volumes, UsersApi users) {
+            ServerApi server,
+            ControlPlane plane,
+            HealthApi health,
+            HealthSurvey survey,
+            VolumesApi volumes,
+            UsersApi users) {
         NodesApi nodes = new NodesApi(plane);
         GroupsApi groups = new GroupsApi(plane);
         return List.of(

@@ -44,9 +44,9 @@ public final class Moorage {
     public static final String OVERCOMMITTED = "Overcommitted";
 
     /** Label and annotation of a Backup that a ScheduledBackup created: the schedule's name, which the label shortens to 63 characters. */
-public static final String BACKUP_SCHEDULE = "moorage.io/backup-schedule";
+    public static final String BACKUP_SCHEDULE = "moorage.io/backup-schedule";
 
-/** Annotation: while it is "true", the operator does not change the resource. */
+    /** Annotation: while it is "true", the operator does not change the resource. */
     public static final String PAUSE_ANNOTATION = "moorage.io/pause";
 
     /** Annotation of a StorageUser: a new value makes the operator create new keys. */

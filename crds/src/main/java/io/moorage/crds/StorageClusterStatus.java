@@ -20,8 +20,8 @@ public record StorageClusterStatus(
                 "Conditions of the types Ready, Progressing (the operator is changing something), Degraded (it works, but differs from the spec) and SpaceLow (disks fill up, or are overcommitted).")
         List<Condition> conditions,
 
-@JsonPropertyDescription("Problems besides the one that the condition Degraded shows, one for each reason.")
-List<FurtherProblem> furtherProblems,
+        @JsonPropertyDescription("Problems besides the one that the condition Degraded shows, one for each reason.")
+        List<FurtherProblem> furtherProblems,
 
         @JsonPropertyDescription("Number of storage nodes in state Ready or Cordoned.") @StatusReplicas
         Integer readyNodes,
@@ -114,7 +114,7 @@ List<FurtherProblem> furtherProblems,
     public StorageClusterStatus {
         conditions = conditions == null ? List.of() : List.copyOf(conditions);
         furtherProblems = furtherProblems == null ? List.of() : List.copyOf(furtherProblems);
-nodes = nodes == null ? List.of() : List.copyOf(nodes);
+        nodes = nodes == null ? List.of() : List.copyOf(nodes);
         groups = groups == null ? List.of() : List.copyOf(groups);
         deletedVolumes = deletedVolumes == null ? List.of() : List.copyOf(deletedVolumes);
         volumesWithLostKeys = volumesWithLostKeys == null ? List.of() : List.copyOf(volumesWithLostKeys);
@@ -122,11 +122,14 @@ nodes = nodes == null ? List.of() : List.copyOf(nodes);
     }
 
     /** A problem for which the condition Degraded has no room. */
-public record FurtherProblem(@JsonPropertyDescription("The reason that the condition would have.") @Required String reason,
+    public record FurtherProblem(
+            @JsonPropertyDescription("The reason that the condition would have.") @Required
+            String reason,
 
-@JsonPropertyDescription("The message that the condition would have.") @Required String message) {}
+            @JsonPropertyDescription("The message that the condition would have.") @Required
+            String message) {}
 
-/** Data whose Volume was deleted. */
+    /** Data whose Volume was deleted. */
     @RecordBuilder
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
     public record DeletedVolume(

@@ -97,14 +97,21 @@ public final class TierTypes {
             @JsonPropertyDescription("Why deleted data stays in the store. Absent if it does not.")
             String warning,
 
-            @JsonPropertyDescription("Identity that was found in the bucket. Absent unless the store has moved.") String id,
+            @JsonPropertyDescription("Identity that was found in the bucket. Absent unless the store has moved.")
+            String id,
 
-@JsonPropertyDescription("Only for the former URL of a moved store: the present URL. The problem then is no failure.") String movedTo) {
-/** For the present URL of a store. */
-public ColdStoreStatus(ColdStore store, Long bytes, String problem, String warning, String id) { this(store, bytes, problem, warning, id, null); }
+            @JsonPropertyDescription(
+                    "Only for the former URL of a moved store: the present URL. The problem then is no failure.")
+            String movedTo) {
+        /** For the present URL of a store. */
+        public ColdStoreStatus(ColdStore store, Long bytes, String problem, String warning, String id) {
+            this(store, bytes, problem, warning, id, null);
+        }
 
-/** Whether data in the store may be unreadable. */
-public boolean fails() { return problem != null && movedTo == null; }
+        /** Whether data in the store may be unreadable. */
+        public boolean fails() {
+            return problem != null && movedTo == null;
+        }
 
         /** For a store that has not moved, without a warning. */
         public ColdStoreStatus(ColdStore store, Long bytes, String problem) {

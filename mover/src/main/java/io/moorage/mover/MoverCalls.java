@@ -1,6 +1,5 @@
 package io.moorage.mover;
 
-import java.util.concurrent.TimeUnit;
 import com.google.common.base.Preconditions;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -35,6 +34,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -68,7 +68,7 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
     /** Whether an assignment has described the cluster's upkeep. One that only precedes a wanted job does not. */
     private volatile boolean hasUpkeep;
 
-private volatile long assignedNanos;
+    private volatile long assignedNanos;
 
     /** @param keys for SSE-S3; null: those of the assignments */
     MoverCalls(
@@ -116,7 +116,8 @@ private volatile long assignedNanos;
             throw notKnown("the jobs and their budget are not known yet: the mover has just started or was replaced,");
         }
         // Replication is idle between two rounds also while it sends all the time.
-        JobList list = list(job -> withIdle || job.getState() != JobState.JOB_STATE_IDLE || job.getBytesPerSecond() > 0).setSecondsSinceAssignment((int) TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - assignedNanos))
+        JobList list = list(job -> withIdle || job.getState() != JobState.JOB_STATE_IDLE || job.getBytesPerSecond() > 0)
+                .setSecondsSinceAssignment((int) TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - assignedNanos))
                 .build();
         if (list.getJobsCount() == 0 && !hasUpkeep) {
             throw notKnown("not all jobs are known yet: the mover has just started,");
@@ -140,7 +141,7 @@ private volatile long assignedNanos;
         AssignedCluster cluster = present.cluster;
         Optional<Upkeep> former = cluster.freshUpkeep();
         cluster.update(assignment);
-assignedNanos = System.nanoTime();
+        assignedNanos = System.nanoTime();
         budget.setBytesPerSecond(access.getBytesPerSecond());
         if (!isInCharge) {
             isInCharge = true;

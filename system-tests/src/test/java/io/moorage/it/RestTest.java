@@ -410,8 +410,8 @@ class RestTest {
                 .as("exported after the first S3 request, and this server has no port for S3")
                 .isTrue();
         // TroublesIT checks the metrics that need a finding or a quota.
-ofApi.removeIf(name -> name.equals("moorage_finding") || name.startsWith("moorage_volume_quota_"));
-assertThat(api).containsAll(ofApi);
+        ofApi.removeIf(name -> name.equals("moorage_finding") || name.startsWith("moorage_volume_quota_"));
+        assertThat(api).containsAll(ofApi);
         Set<String> ofNode = DocumentedMetrics.of("storage node");
         assertThat(ofNode.remove("moorage_tls_certificate_expires_seconds"))
                 .as("only nodes with a certificate export it, and these have none")

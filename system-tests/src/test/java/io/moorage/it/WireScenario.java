@@ -51,7 +51,8 @@ final class WireScenario {
             "s3Endpoint",
             "clockAheadMs",
             "reclaimableBytes",
-            "freeing", "findings",
+            "freeing",
+            "findings",
             "checks",
             "rules");
 

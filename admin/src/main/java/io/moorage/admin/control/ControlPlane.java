@@ -1,6 +1,5 @@
 package io.moorage.admin.control;
 
-import io.moorage.protocol.v1.Volume;
 import io.moorage.admin.audit.ContentCheck;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.client.MoorageException;
@@ -12,6 +11,7 @@ import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.JobList;
+import io.moorage.protocol.v1.Volume;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -174,8 +174,8 @@ public interface ControlPlane extends AutoCloseable {
 
     List<ManagedVolume> volumes();
 
-/** Returns a volume as its group has it, with the quotas that are in effect; empty if the group does not answer. */
-Optional<Volume> stored(ManagedVolume volume);
+    /** Returns a volume as its group has it, with the quotas that are in effect; empty if the group does not answer. */
+    Optional<Volume> stored(ManagedVolume volume);
 
     Optional<ManagedVolume> volume(String name);
 

@@ -10,12 +10,16 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record Symptom(FindingKind kind, String reason, String resource, String message) {
-/** Stands for the StorageCluster, whose name most observers do not know. */
-public static final String CLUSTER = "StorageCluster";
+    /** Stands for the StorageCluster, whose name most observers do not know. */
+    public static final String CLUSTER = "StorageCluster";
 
-/** Returns the resource of a volume. */
-public static String volume(String name) { return "Volume/" + name; }
+    /** Returns the resource of a volume. */
+    public static String volume(String name) {
+        return "Volume/" + name;
+    }
 
-/** Returns this symptom with a more exact reason. */
-public Symptom because(String exactReason) { return new Symptom(kind, exactReason, resource, message); }
+    /** Returns this symptom with a more exact reason. */
+    public Symptom because(String exactReason) {
+        return new Symptom(kind, exactReason, resource, message);
+    }
 }

@@ -1,33 +1,26 @@
 package io.moorage.api.cluster;
 
-import io.moorage.api.findings.HealthSurvey;
-import io.moorage.api.findings.Availability;
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.moorage.admin.control.ControlPlane;
-import io.moorage.admin.control.ControlPlane.ManagedNode;
 import io.moorage.admin.control.ManagedVolume;
+import io.moorage.api.findings.Availability;
+import io.moorage.api.findings.HealthSurvey;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.users.Users;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
-import io.moorage.client.cluster.DamagedReplicas;
-import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.v1.ReplicaInfo;
-import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.sdk.model.HealthReport;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /** Liveness and readiness of this server, and the health of the whole cluster, at /storage/health. */
 public final class HealthApi {
@@ -99,19 +92,36 @@ public final class HealthApi {
         }
     }
 
-        /** Answers with the findings, and with the volumes and nodes. */
-public void report(HttpExchange exchange, HealthSurvey survey) throws IOException {
-Availability seen = Availability.of(plane);
-ClusterSnapshot cluster = seen.cluster();
-boolean unavailable = seen.status().equals("Unavailable");
-Users.ClusterRole role = exchange.authorizer().principal().clusterRole();
-// They quote grants and policies, which only administrators may read.
-boolean showsRules = !unavailable && role == Users.ClusterRole.ADMIN;
-List<String> names = seen.volumes().stream().map(volume -> volume.volume().getSpec().getName()).toList();
-exchange.json(200, new HealthReport(seen.status(), seen.reason(), plane.rebalancing(), plane.healing(), spaceWarning(cluster), publicVolumes(seen.volumes()), showsRules ? rules.list(names) : List.of(), seen.volumes().stream().map(VolumeJson::of).toList(), NodesApi.json(seen.nodes()), freeing(cluster), unavailable ? List.of() : runningChecks.get(), plane.isUnreachable(), survey.findings(seen, role)));
-}
+    /** Answers with the findings, and with the volumes and nodes. */
+    public void report(HttpExchange exchange, HealthSurvey survey) throws IOException {
+        Availability seen = Availability.of(plane);
+        ClusterSnapshot cluster = seen.cluster();
+        boolean unavailable = seen.status().equals("Unavailable");
+        Users.ClusterRole role = exchange.authorizer().principal().clusterRole();
+        // They quote grants and policies, which only administrators may read.
+        boolean showsRules = !unavailable && role == Users.ClusterRole.ADMIN;
+        List<String> names = seen.volumes().stream()
+                .map(volume -> volume.volume().getSpec().getName())
+                .toList();
+        exchange.json(
+                200,
+                new HealthReport(
+                        seen.status(),
+                        seen.reason(),
+                        plane.rebalancing(),
+                        plane.healing(),
+                        spaceWarning(cluster),
+                        publicVolumes(seen.volumes()),
+                        showsRules ? rules.list(names) : List.of(),
+                        seen.volumes().stream().map(VolumeJson::of).toList(),
+                        NodesApi.json(seen.nodes()),
+                        freeing(cluster),
+                        unavailable ? List.of() : runningChecks.get(),
+                        plane.isUnreachable(),
+                        survey.findings(seen, role)));
+    }
 
-/**
+    /**
      * Says how much deleted data is still on the disks, from the nodes' counters; "" if there is next to none. The outboxes of home groups
      * do not know the sizes of the extents that they release.
      */

@@ -1,11 +1,9 @@
 package io.moorage.api.cluster;
 
-import io.moorage.api.findings.ReportedState;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.moorage.sdk.model.ClusterState;
+import io.moorage.api.findings.ReportedState;
 import io.moorage.sdk.model.Protection;
 import io.moorage.sdk.model.VolumeResource;
-import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.NullMarked;
 

@@ -1,7 +1,5 @@
 package io.moorage.api.cluster;
 
-import io.moorage.sdk.model.Finding;
-import java.util.List;
 import com.google.common.base.Strings;
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.admin.placement.CodedSpace;
@@ -14,9 +12,11 @@ import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.protocol.v1.VolumeUsage;
 import io.moorage.sdk.model.BucketRules;
+import io.moorage.sdk.model.Finding;
 import io.moorage.sdk.model.VolumeInfo;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
@@ -31,7 +31,11 @@ final class VolumeJson {
         return of(status, null, null, null);
     }
 
-    static VolumeInfo of(ManagedVolume status, @Nullable String publicAccess, @Nullable BucketRules rules, @Nullable List<Finding> findings) {
+    static VolumeInfo of(
+            ManagedVolume status,
+            @Nullable String publicAccess,
+            @Nullable BucketRules rules,
+            @Nullable List<Finding> findings) {
         Volume volume = status.volume();
         var spec = volume.getSpec();
         Map<String, String> labels = new LinkedHashMap<>();
@@ -124,7 +128,8 @@ final class VolumeJson {
                                 each.missingExtents(),
                                 each.state()))
                         .toList(),
-                status.mayHaveUnreadableFiles(), findings);
+                status.mayHaveUnreadableFiles(),
+                findings);
     }
 
     private static String name(Consistency consistency) {

@@ -1,6 +1,5 @@
 package io.moorage.api.cluster;
 
-import io.moorage.api.findings.HealthSurvey;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.admin.control.ControlPlane;
@@ -11,6 +10,7 @@ import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.admin.control.ControlPlane.VolumeUpdate;
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.api.errors.Problem;
+import io.moorage.api.findings.HealthSurvey;
 import io.moorage.api.history.StateSelector;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.InternalRequest;
@@ -49,10 +49,10 @@ public final class VolumesApi {
     private final AuthorizedVolumes sources;
     private final Policies policies;
     private final VolumeSettings settings;
-private final HealthSurvey survey;
+    private final HealthSurvey survey;
 
     public VolumesApi(AuthorizedVolumes sources, Policies policies, VolumeSettings settings, HealthSurvey survey) {
-this.survey = survey;
+        this.survey = survey;
         this.settings = settings;
         this.policies = policies;
         this.plane = sources.volumes().plane();
@@ -133,7 +133,11 @@ this.survey = survey;
 
     private VolumeInfo details(HttpExchange exchange, String name, Optional<ManagedVolume> status) {
         ManagedVolume volume = status.orElseThrow(() -> missing(name));
-        return VolumeJson.of(volume, publicAccess(policies, volume), rules(exchange, name), survey.findingsOf(volume, exchange.authorizer().principal().clusterRole()));
+        return VolumeJson.of(
+                volume,
+                publicAccess(policies, volume),
+                rules(exchange, name),
+                survey.findingsOf(volume, exchange.authorizer().principal().clusterRole()));
     }
 
     /** Returns null if the settings of the volume cannot be read. */

@@ -1,29 +1,29 @@
 package io.moorage.api.findings;
 
+import com.google.common.util.concurrent.Uninterruptibles;
+import io.moorage.admin.control.ControlPlane;
+import io.moorage.admin.control.ControlPlane.ManagedNode;
 import io.moorage.admin.control.ManagedVolume;
-import java.util.Optional;
-import java.util.List;
-import io.moorage.client.cluster.DamagedReplicas;
-import io.moorage.protocol.v1.NodeState;
-import io.moorage.protocol.v1.NodeInfo;
-import java.util.stream.Collectors;
-import io.moorage.protocol.Reasons;
+import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
-import io.moorage.client.cluster.GroupSnapshot;
-import io.moorage.client.cluster.ClusterSnapshot;
-import java.util.Collection;
-import io.moorage.crds.Moorage;
-import java.util.ArrayList;
 import io.moorage.admin.jobs.TimeLeft;
 import io.moorage.client.MoorageException;
-import com.google.common.util.concurrent.Uninterruptibles;
-import io.moorage.admin.findings.FindingKind;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.DamagedReplicas;
+import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.crds.Moorage;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.v1.NodeInfo;
+import io.moorage.protocol.v1.NodeState;
 import io.moorage.protocol.v1.ReplicaState;
-import io.moorage.admin.control.ControlPlane.ManagedNode;
 import java.time.Duration;
-import org.jspecify.annotations.NullMarked;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import io.moorage.admin.control.ControlPlane;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * What the storage nodes report now. It needs neither the operator nor Kubernetes.
@@ -34,67 +34,116 @@ import io.moorage.admin.control.ControlPlane;
  * @param symptoms those of the whole cluster
  */
 @NullMarked
-public record Availability(String status, String reason, List<Symptom> symptoms, List<ManagedVolume> volumes, List<ManagedNode> nodes, ClusterSnapshot cluster) {
-private static final int MAX_NAMES = 10;
-private static final Duration ELECTION_PATIENCE = Duration.ofSeconds(3);
+public record Availability(
+        String status,
+        String reason,
+        List<Symptom> symptoms,
+        List<ManagedVolume> volumes,
+        List<ManagedNode> nodes,
+        ClusterSnapshot cluster) {
+    private static final int MAX_NAMES = 10;
+    private static final Duration ELECTION_PATIENCE = Duration.ofSeconds(3);
     private static final Duration ELECTION_POLL = Duration.ofMillis(250);
 
-    
-/** Asks the storage nodes. Blocks for some seconds if they do not answer. */
-public static Availability of(ControlPlane plane) {
-List<Symptom> found = new ArrayList<>();
-List<ManagedVolume> volumes = List.of();
-try { volumes = volumesAfterElections(plane); } catch (MoorageException e) { found.add(FindingKind.CLUSTER_NOT_READY.of(Reasons.of(e))); }
-boolean isUnavailable = !found.isEmpty() || volumes.stream().anyMatch(volume -> volume.phase() == ManagedVolume.Phase.UNAVAILABLE);
-List<ManagedVolume> degraded = volumes.stream().filter(volume -> volume.phase() == ManagedVolume.Phase.DEGRADED).toList();
-List<ManagedNode> nodes = plane.nodes();
-ClusterSnapshot cluster = new ClusterSnapshot(nodes.stream().map(ManagedNode::view).toList());
-String stopped = cluster.groups().stream().flatMap(group -> new DamagedReplicas(group).advice().stream()).findFirst().orElse(isUnavailable ? stoppedReplica(cluster) : "");
-Stream.of(FindingKind.REPLICAS_LOST.of(stopped).because("ReplicaStopped"),
-FindingKind.DATA_UNAVAILABLE.of(possibleLoss(cluster, degraded)),
-plane.isUnreachable() ? FindingKind.STATE_UNKNOWN.of(plane.trouble()) : FindingKind.DATA_UNAVAILABLE.of(plane.trouble()).because(Moorage.S3_KEY_LOST),
-FindingKind.REPLICAS_NOT_READY.of(plane.missingReplicas()))
-.filter(symptom -> !symptom.message().isEmpty()).forEach(found::add);
-String reason = found.stream().map(Symptom::message).collect(Collectors.joining("; "));
-boolean isDegraded = !found.isEmpty() || !degraded.isEmpty() || nodes.stream().anyMatch(node -> !node.view().reachable());
-found.addAll(ofNodes(nodes, cluster));
-return new Availability(isUnavailable ? "Unavailable" : isDegraded ? "Degraded" : "Ready", reason, found, volumes, nodes, cluster);
-}
+    /** Asks the storage nodes. Blocks for some seconds if they do not answer. */
+    public static Availability of(ControlPlane plane) {
+        List<Symptom> found = new ArrayList<>();
+        List<ManagedVolume> volumes = List.of();
+        try {
+            volumes = volumesAfterElections(plane);
+        } catch (MoorageException e) {
+            found.add(FindingKind.CLUSTER_NOT_READY.of(Reasons.of(e)));
+        }
+        boolean isUnavailable = !found.isEmpty()
+                || volumes.stream().anyMatch(volume -> volume.phase() == ManagedVolume.Phase.UNAVAILABLE);
+        List<ManagedVolume> degraded = volumes.stream()
+                .filter(volume -> volume.phase() == ManagedVolume.Phase.DEGRADED)
+                .toList();
+        List<ManagedNode> nodes = plane.nodes();
+        ClusterSnapshot cluster =
+                new ClusterSnapshot(nodes.stream().map(ManagedNode::view).toList());
+        String stopped = cluster.groups().stream()
+                .flatMap(group -> new DamagedReplicas(group).advice().stream())
+                .findFirst()
+                .orElse(isUnavailable ? stoppedReplica(cluster) : "");
+        Stream.of(
+                        FindingKind.REPLICAS_LOST.of(stopped).because("ReplicaStopped"),
+                        FindingKind.DATA_UNAVAILABLE.of(possibleLoss(cluster, degraded)),
+                        plane.isUnreachable()
+                                ? FindingKind.STATE_UNKNOWN.of(plane.trouble())
+                                : FindingKind.DATA_UNAVAILABLE
+                                        .of(plane.trouble())
+                                        .because(Moorage.S3_KEY_LOST),
+                        FindingKind.REPLICAS_NOT_READY.of(plane.missingReplicas()))
+                .filter(symptom -> !symptom.message().isEmpty())
+                .forEach(found::add);
+        String reason = found.stream().map(Symptom::message).collect(Collectors.joining("; "));
+        boolean isDegraded = !found.isEmpty()
+                || !degraded.isEmpty()
+                || nodes.stream().anyMatch(node -> !node.view().reachable());
+        found.addAll(ofNodes(nodes, cluster));
+        return new Availability(
+                isUnavailable ? "Unavailable" : isDegraded ? "Degraded" : "Ready",
+                reason,
+                found,
+                volumes,
+                nodes,
+                cluster);
+    }
 
-static List<Symptom> ofNodes(List<ManagedNode> nodes, ClusterSnapshot cluster) {
-List<Symptom> found = new ArrayList<>();
-List<String> silent = nodes.stream().filter(node -> !node.view().reachable()).map(ManagedNode::name).toList();
-if (!silent.isEmpty()) {
-found.add(FindingKind.REPLICAS_LOST.of(silent.size() == 1 ? "storage node " + silent.get(0) + " does not answer" : "storage nodes " + names(silent) + " do not answer").because("NodesSilent"));
-}
-if (!cluster.fullNodes().isEmpty()) {
-found.add(FindingKind.DISKS_FULL.of("the disk of " + names(cluster.fullNodes()) + " is full, and takes no new data"));
-}
-for (ManagedNode node : nodes) {
-NodeInfo info = node.view().info().orElse(NodeInfo.getDefaultInstance());
-String resource = "StorageNode/" + node.name();
-if (info.getState() == NodeState.NODE_STATE_STOPPING) {
-found.add(FindingKind.REPLICAS_LOST.of(resource, "the storage node is stopping").because("NodeStopping"));
-}
-long aheadMs = info.getClockAheadMs();
-if (aheadMs != 0) {
-found.add(FindingKind.CLOCK_SKEW.of(resource, "the clock of " + node.name() + " is " + TimeLeft.roughly(Math.abs(aheadMs) / 1000) + (aheadMs > 0 ? " ahead of" : " behind") + " the API server's"));
-}
-}
-return found;
-}
+    static List<Symptom> ofNodes(List<ManagedNode> nodes, ClusterSnapshot cluster) {
+        List<Symptom> found = new ArrayList<>();
+        List<String> silent = nodes.stream()
+                .filter(node -> !node.view().reachable())
+                .map(ManagedNode::name)
+                .toList();
+        if (!silent.isEmpty()) {
+            found.add(FindingKind.REPLICAS_LOST
+                    .of(
+                            silent.size() == 1
+                                    ? "storage node " + silent.get(0) + " does not answer"
+                                    : "storage nodes " + names(silent) + " do not answer")
+                    .because("NodesSilent"));
+        }
+        if (!cluster.fullNodes().isEmpty()) {
+            found.add(FindingKind.DISKS_FULL.of(
+                    "the disk of " + names(cluster.fullNodes()) + " is full, and takes no new data"));
+        }
+        for (ManagedNode node : nodes) {
+            NodeInfo info = node.view().info().orElse(NodeInfo.getDefaultInstance());
+            String resource = "StorageNode/" + node.name();
+            if (info.getState() == NodeState.NODE_STATE_STOPPING) {
+                found.add(FindingKind.REPLICAS_LOST
+                        .of(resource, "the storage node is stopping")
+                        .because("NodeStopping"));
+            }
+            long aheadMs = info.getClockAheadMs();
+            if (aheadMs != 0) {
+                found.add(FindingKind.CLOCK_SKEW.of(
+                        resource,
+                        "the clock of " + node.name() + " is " + TimeLeft.roughly(Math.abs(aheadMs) / 1000)
+                                + (aheadMs > 0 ? " ahead of" : " behind") + " the API server's"));
+            }
+        }
+        return found;
+    }
 
-/** Names the volumes that may have lost files; "" if there are none. */
-private static String possibleLoss(ClusterSnapshot cluster, List<ManagedVolume> degraded) {
-List<String> names = degraded.stream().filter(volume -> volume.group() != null && cluster.possibleLoss(volume.group(), volume.volume()).isPresent()).map(volume -> volume.volume().getSpec().getName()).toList();
-return names.isEmpty() ? "" : "files may be unreadable; run `moorage fsck` for " + names(names);
-}
+    /** Names the volumes that may have lost files; "" if there are none. */
+    private static String possibleLoss(ClusterSnapshot cluster, List<ManagedVolume> degraded) {
+        List<String> names = degraded.stream()
+                .filter(volume -> volume.group() != null
+                        && cluster.possibleLoss(volume.group(), volume.volume()).isPresent())
+                .map(volume -> volume.volume().getSpec().getName())
+                .toList();
+        return names.isEmpty() ? "" : "files may be unreadable; run `moorage fsck` for " + names(names);
+    }
 
-private static String names(Collection<String> names) {
-return names.stream().limit(MAX_NAMES).collect(Collectors.joining(", ")) + (names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "");
-}
+    private static String names(Collection<String> names) {
+        return names.stream().limit(MAX_NAMES).collect(Collectors.joining(", "))
+                + (names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "");
+    }
 
-/** Says why a replica has stopped, which explains an outage better than the missing leader does; "" if none has. */
+    /** Says why a replica has stopped, which explains an outage better than the missing leader does; "" if none has. */
     private static String stoppedReplica(ClusterSnapshot cluster) {
         for (GroupSnapshot group : cluster.groups()) {
             Optional<String> why = group.fullDisk()
@@ -128,5 +177,4 @@ return names.stream().limit(MAX_NAMES).collect(Collectors.joining(", ")) + (name
         return volume.phase() == ManagedVolume.Phase.UNAVAILABLE
                 && 2 * voters > volume.members().size();
     }
-
-    }
+}

@@ -273,11 +273,11 @@ final class ClusterWatch implements AutoCloseable {
     }
 
     boolean isOfOtherCluster(String name) {
-Volume volume = volumes.getStore().getByKey(namespace + "/" + name);
-return volume != null && !belongsToCluster(volume);
-}
+        Volume volume = volumes.getStore().getByKey(namespace + "/" + name);
+        return volume != null && !belongsToCluster(volume);
+    }
 
-boolean belongsToCluster(Volume volume) {
+    boolean belongsToCluster(Volume volume) {
         return volume.getSpec() != null
                 && volume.getSpec().clusterRef() != null
                 && cluster.equals(volume.getSpec().clusterRef().name());

@@ -184,11 +184,13 @@ public final class KubernetesControlPlane implements ControlPlane {
     }
 
     @Override
-public Optional<io.moorage.protocol.v1.Volume> stored(ManagedVolume volume) {
-return Optional.ofNullable(volume.group()).filter(group -> volume.phase() != ManagedVolume.Phase.UNAVAILABLE).map(group -> live.volumes(group).get(volume.volume().getId()));
-}
+    public Optional<io.moorage.protocol.v1.Volume> stored(ManagedVolume volume) {
+        return Optional.ofNullable(volume.group())
+                .filter(group -> volume.phase() != ManagedVolume.Phase.UNAVAILABLE)
+                .map(group -> live.volumes(group).get(volume.volume().getId()));
+    }
 
-@Override
+    @Override
     public VolumeChange createVolume(VolumeRequest request, Duration wait) {
         return volumes.create(request, wait);
     }

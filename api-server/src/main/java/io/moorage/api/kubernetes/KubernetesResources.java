@@ -1,18 +1,15 @@
 package io.moorage.api.kubernetes;
 
-import io.moorage.protocol.TimeScale;
-import java.util.ArrayList;
-import io.moorage.api.findings.ResourceSymptoms;
-import io.moorage.admin.findings.FindingKind;
-import io.moorage.admin.findings.Symptom;
-import java.time.Instant;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.base.Suppliers;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.Resource;
+import io.moorage.admin.findings.FindingKind;
+import io.moorage.admin.findings.Symptom;
 import io.moorage.api.cluster.ResourceAccess;
+import io.moorage.api.findings.ResourceSymptoms;
 import io.moorage.api.kubernetes.ResourcePatcher.JsonPatch;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
@@ -30,6 +27,7 @@ import io.moorage.crds.StorageClusterStatusBuilder;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.TimeScale;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.sdk.model.ClusterState;
 import io.moorage.sdk.model.ClusterState.ClusterCondition;
@@ -39,6 +37,8 @@ import io.moorage.sdk.model.Protection.BackupSchedule;
 import io.moorage.sdk.model.Protection.SiteState;
 import io.moorage.sdk.model.VolumeResource;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -65,7 +65,7 @@ final class KubernetesResources implements ResourceAccess {
     private final ResourcePatcher patcher;
     private final boolean hasOperatorsRole;
     private final Supplier<Backups> backups;
-private final Supplier<List<Symptom>> listed;
+    private final Supplier<List<Symptom>> listed;
 
     KubernetesResources(
             KubernetesConnection kubernetes, ClusterWatch watch, KubernetesErrors errors, boolean hasOperatorsRole) {
@@ -74,7 +74,9 @@ private final Supplier<List<Symptom>> listed;
         this.errors = errors;
         this.patcher = new ResourcePatcher(new KubernetesErrors(true));
         this.hasOperatorsRole = hasOperatorsRole;
-this.listed = Suppliers.memoizeWithExpiration(new ListedSymptoms(kubernetes, watch)::list, TimeScale.pause(Duration.ofSeconds(BACKUPS_MAX_AGE_SECONDS)));
+        this.listed = Suppliers.memoizeWithExpiration(
+                new ListedSymptoms(kubernetes, watch)::list,
+                TimeScale.pause(Duration.ofSeconds(BACKUPS_MAX_AGE_SECONDS)));
         this.backups = Suppliers.memoizeWithExpiration(this::listBackups, Duration.ofSeconds(BACKUPS_MAX_AGE_SECONDS));
     }
 
@@ -106,18 +108,23 @@ this.listed = Suppliers.memoizeWithExpiration(new ListedSymptoms(kubernetes, wat
     }
 
     @Override
-public List<Symptom> symptoms() {
-List<Symptom> found = new ArrayList<>(watch.cluster().map(cluster -> ResourceSymptoms.of(cluster, Instant.now())).orElseGet(() -> List.of(FindingKind.STATE_UNKNOWN.of("Kubernetes has not listed the StorageCluster"))));
-found.addAll(watch.trouble().isEmpty() ? listed.get() : List.of(FindingKind.STATE_UNKNOWN.of(watch.trouble())));
-return found;
-}
+    public List<Symptom> symptoms() {
+        List<Symptom> found = new ArrayList<>(watch.cluster()
+                .map(cluster -> ResourceSymptoms.of(cluster, Instant.now()))
+                .orElseGet(
+                        () -> List.of(FindingKind.STATE_UNKNOWN.of("Kubernetes has not listed the StorageCluster"))));
+        found.addAll(watch.trouble().isEmpty() ? listed.get() : List.of(FindingKind.STATE_UNKNOWN.of(watch.trouble())));
+        return found;
+    }
 
-@Override
-public List<Symptom> symptomsOf(String volume) {
-return watch.volume(volume).map(found -> ResourceSymptoms.of(found, Instant.now())).orElse(List.of());
-}
+    @Override
+    public List<Symptom> symptomsOf(String volume) {
+        return watch.volume(volume)
+                .map(found -> ResourceSymptoms.of(found, Instant.now()))
+                .orElse(List.of());
+    }
 
-/** Counts erasure-coded bytes as copies, as which they are first written. */
+    /** Counts erasure-coded bytes as copies, as which they are first written. */
     @Override
     public OptionalLong storedBytes() {
         return watch.volumesKnown()

@@ -1,11 +1,11 @@
 package io.moorage.api.cluster;
 
-import io.moorage.api.findings.Availability;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.admin.control.ManagedVolume.Phase;
 import io.moorage.admin.control.ManagedVolume.ReplicaStatus;
+import io.moorage.api.findings.Availability;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.GroupId;

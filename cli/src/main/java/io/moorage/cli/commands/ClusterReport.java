@@ -1,6 +1,5 @@
 package io.moorage.cli.commands;
 
-import io.moorage.sdk.model.Finding;
 import io.moorage.admin.control.ControlPlane.ManagedNode;
 import io.moorage.api.cluster.NodesApi;
 import io.moorage.api.config.ApiConfig;
@@ -19,6 +18,7 @@ import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.model.Finding;
 import io.moorage.sdk.model.HealthReport;
 import io.moorage.sdk.model.NodeStatus;
 import io.moorage.sdk.model.VolumeInfo;
@@ -63,7 +63,8 @@ record ClusterReport(
         List<ProcessReport> nodes,
         List<ProcessReport> apiServers,
         ProcessReport supervisor,
-        List<VolumeInfo> volumes, List<Finding> findings) {
+        List<VolumeInfo> volumes,
+        List<Finding> findings) {
 
     private static final HealthReport NO_REPORT =
             new HealthReport("Unavailable", "", "", "", "", Map.of(), List.of(), List.of(), List.of());
@@ -188,7 +189,8 @@ record ClusterReport(
                 nodes,
                 apiServers(cluster),
                 process(cluster, cluster.supervisor(), null),
-                health.volumes(), health.findings());
+                health.volumes(),
+                health.findings());
     }
 
     /** Reports on a remote cluster. @throws Failure if its API server does not answer */
@@ -212,7 +214,8 @@ record ClusterReport(
                 nodes,
                 List.of(),
                 null,
-                health.volumes(), health.findings());
+                health.volumes(),
+                health.findings());
     }
 
     private static List<ProcessReport> apiServers(LocalCluster cluster) throws IOException {
@@ -312,7 +315,7 @@ record ClusterReport(
         json.put("api", api);
         json.put("status", status);
         json.put("reason", reason);
-json.put("findings", findings);
+        json.put("findings", findings);
         json.put("rebalancing", rebalancing);
         json.put("healing", healing);
         json.put("spaceWarning", spaceWarning);

@@ -1,15 +1,15 @@
 package io.moorage.cli.commands;
 
-import io.moorage.sdk.model.Finding;
-import io.moorage.cli.Session;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.Session;
 import io.moorage.cli.Table;
 import io.moorage.cli.Units;
 import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.protocol.ByteSize;
 import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.Finding;
 import io.moorage.sdk.model.JobInfo;
 import io.moorage.sdk.model.NodeStatus;
 import io.moorage.sdk.model.VolumeInfo;
@@ -150,12 +150,15 @@ public final class StatusCommand extends CliCommand {
     private void print(ClusterReport report, Jobs jobs) {
         session.print((report.directory() == null ? "Cluster" : "Cluster in " + report.directory()) + ", API "
                 + report.api() + ": " + report.status()
-                + (report.reason().isEmpty() ? "" : " (" + report.reason() + ")") + (report.findings() == null || report.findings().isEmpty() ? "" : ", with " + Units.count(report.findings().size(), "finding", "findings")));
+                + (report.reason().isEmpty() ? "" : " (" + report.reason() + ")")
+                + (report.findings() == null || report.findings().isEmpty()
+                        ? ""
+                        : ", with " + Units.count(report.findings().size(), "finding", "findings")));
         if (report.nodes().size() == 1) {
             session.print(
                     "There is one copy of the data: only a backup or a second site survives the loss of its disk.");
         }
-        
+
         if (!report.freeing().isEmpty()) {
             session.print("Freeing: " + report.freeing());
         }
@@ -169,8 +172,12 @@ public final class StatusCommand extends CliCommand {
                 .forEach(work -> session.print("Running: " + work));
         report.publicVolumes().forEach((volume, why) -> session.print("Public: " + volume + ", " + why));
         report.ruleWarnings().forEach(warning -> session.print("Check " + warning));
-        if (report.findings() == null) { printWithoutFindings(report, jobs); } else { printFindings(session, report.findings()); }
-session.print("");
+        if (report.findings() == null) {
+            printWithoutFindings(report, jobs);
+        } else {
+            printFindings(session, report.findings());
+        }
+        session.print("");
         session.print(nodes(report));
         if (!report.volumes().isEmpty()) {
             session.print("");
@@ -182,22 +189,25 @@ session.print("");
     }
 
     static void printFindings(Session session, List<Finding> findings) {
-for (Finding finding : findings) {
-session.print("");
-session.print(capitalize(finding.severity()) + ": " + finding.resource() + ", " + finding.reason());
-Stream.of(capitalize(finding.message()), finding.remedy(), finding.runbook()).forEach(line -> session.print("  " + line));
-}
-}
+        for (Finding finding : findings) {
+            session.print("");
+            session.print(capitalize(finding.severity()) + ": " + finding.resource() + ", " + finding.reason());
+            Stream.of(capitalize(finding.message()), finding.remedy(), finding.runbook())
+                    .forEach(line -> session.print("  " + line));
+        }
+    }
 
-/** Leaves a first word alone that may be a name or a field. */
-private static String capitalize(String text) {
-return text.matches("(?s)[a-z]+( .*)?") ? Character.toUpperCase(text.charAt(0)) + text.substring(1) : text;
-}
+    /** Leaves a first word alone that may be a name or a field. */
+    private static String capitalize(String text) {
+        return text.matches("(?s)[a-z]+( .*)?") ? Character.toUpperCase(text.charAt(0)) + text.substring(1) : text;
+    }
 
-/** Prints what is known if the API server is of an earlier release, or does not answer. */
-private void printWithoutFindings(ClusterReport report, Jobs jobs) {
-if (!report.spaceWarning().isEmpty()) { session.print("Space is low: " + report.spaceWarning()); }
-jobs.problems().forEach(problem -> session.print("Jobs: " + problem));
+    /** Prints what is known if the API server is of an earlier release, or does not answer. */
+    private void printWithoutFindings(ClusterReport report, Jobs jobs) {
+        if (!report.spaceWarning().isEmpty()) {
+            session.print("Space is low: " + report.spaceWarning());
+        }
+        jobs.problems().forEach(problem -> session.print("Jobs: " + problem));
         for (ClusterReport.ProcessReport process : report.nodes()) {
             long aheadMs = process.hasReport() ? process.node().clockAheadMs() : 0;
             if (aheadMs != 0) {
@@ -206,9 +216,9 @@ jobs.problems().forEach(problem -> session.print("Jobs: " + problem));
                         + " the API server's; synchronize the clocks");
             }
         }
-        }
+    }
 
-private static Table nodes(ClusterReport report) {
+    private static Table nodes(ClusterReport report) {
         Table table = new Table()
                 .row("NODE", "PID", "STATE", "ADDRESS", "LEADS", "LAG", "MISSING", "STORED", "FREE", "UNVERIFIED");
         List<ClusterReport.ProcessReport> processes = new ArrayList<>(report.nodes());

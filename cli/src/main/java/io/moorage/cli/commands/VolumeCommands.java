@@ -324,7 +324,9 @@ public final class VolumeCommands extends CliCommand.Group {
             volume.labels().entrySet().forEach(label -> table.row("label", label.getKey() + "=" + label.getValue()));
             status.replicas().forEach(replica -> table.row("replica", StatusCommand.describeReplica(replica)));
             session.print(table);
-if (status.findings() != null) { StatusCommand.printFindings(session, status.findings()); }
+            if (status.findings() != null) {
+                StatusCommand.printFindings(session, status.findings());
+            }
             return ExitCode.DONE;
         }
     }

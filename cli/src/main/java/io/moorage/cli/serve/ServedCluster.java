@@ -308,7 +308,10 @@ public final class ServedCluster {
                     new SimpleMeterRegistry(),
                     true,
                     Optional.of(new OneProcess(
-                            settings.url(settings.port()), settings.url(settings.s3Port()), settings.tlsNames(), () -> api.isDone() ? api.join().certificates() : List.of())));
+                            settings.url(settings.port()),
+                            settings.url(settings.s3Port()),
+                            settings.tlsNames(),
+                            () -> api.isDone() ? api.join().certificates() : List.of())));
             join(node);
             started.start();
             return started;

@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public record Forecast(ClusterState cluster, @Nullable Growth growth, boolean isFull) {
-    
 
     /** Beyond this, the forecast says no more than "a long time". */
     private static final Duration HORIZON = Duration.ofDays(365);
@@ -52,6 +51,4 @@ public record Forecast(ClusterState cluster, @Nullable Growth growth, boolean is
                         .abs()
                         .toSeconds());
     }
-
-    
 }

@@ -1,21 +1,20 @@
 package io.moorage.console.cluster;
 
-import java.util.Objects;
-import io.moorage.sdk.model.Finding;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.console.web.ApiCalls;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.Reasons;
 import io.moorage.sdk.model.ClusterState;
+import io.moorage.sdk.model.Finding;
 import io.moorage.sdk.model.HealthReport;
 import io.moorage.sdk.model.JobInfo;
 import io.moorage.sdk.model.NodeStatus;
 import io.moorage.sdk.model.TrafficReport;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 

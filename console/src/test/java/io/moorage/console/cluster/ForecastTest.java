@@ -3,18 +3,11 @@ package io.moorage.console.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.sdk.model.ClusterState;
-import io.moorage.sdk.model.ClusterState.ClusterCondition;
 import io.moorage.sdk.model.HealthReport;
-import io.moorage.sdk.model.JobInfo;
 import io.moorage.sdk.model.NodeStatus;
 import io.moorage.sdk.model.TrafficReport;
 import io.moorage.sdk.model.TrafficReport.Growth;
-import io.moorage.sdk.model.VolumeInfo;
 import io.moorage.sdk.model.Wire;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -46,15 +39,13 @@ class ForecastTest {
     void theTileSaysHowLongTheSpaceLasts() {
         OverviewPage filling = overview("Ready", 1000, 6000);
         assertThat(filling.forecast().untilFull()).isEqualTo("4 h");
-        
+
         assertThat(filling.hasSharedDisk()).isTrue();
 
         OverviewPage quiet = overview("Ready", 1L << 40, 71 << 10);
         assertThat(quiet.forecast().untilFull()).isEqualTo("Over a year");
-        
 
         OverviewPage full = overview("Full", 1000, 0);
         assertThat(full.forecast().untilFull()).isEqualTo("Full");
-        
     }
 }

@@ -1,6 +1,5 @@
 package io.moorage.operator.backup;
 
-import io.moorage.admin.findings.FindingKind;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
@@ -18,6 +17,7 @@ import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.event.source.informer.InformerEventSource;
 import io.javaoperatorsdk.operator.processing.retry.GradualRetry;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.moorage.admin.findings.FindingKind;
 import io.moorage.crds.Backup;
 import io.moorage.crds.Backup.BackupSource;
 import io.moorage.crds.BackupSpecBuilder;
@@ -185,7 +185,14 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
                 : status.lastSuccessfulTime();
         Optional<Instant> overdueSince =
                 isReady || status.lastScheduleTime() == null ? Optional.empty() : cron.after(Instant.parse(former));
-        return write(schedule, status, state, failureSinceSuccess(status.lastSuccessfulTime(), backups), overdueSince, now).rescheduleAfter(wait);
+        return write(
+                        schedule,
+                        status,
+                        state,
+                        failureSinceSuccess(status.lastSuccessfulTime(), backups),
+                        overdueSince,
+                        now)
+                .rescheduleAfter(wait);
     }
 
     private static Explanation state(ScheduledBackupStatusBuilder status, Collection<Backup> backups) {
@@ -209,17 +216,26 @@ public final class ScheduledBackupReconciler implements Reconciler<ScheduledBack
     }
 
     /** A failure counts until a later run has succeeded: also while its Backup is retried, and when the next run has begun. */
-private static Optional<Explanation> failureSinceSuccess(String lastSuccess, Collection<Backup> backups) {
-return backups.stream()
-.filter(backup -> lastSuccess == null || due(backup).isAfter(Instant.parse(lastSuccess)))
-.filter(backup -> backup.getStatus() != null && !isComplete(backup) && !BackupReconciler.isCopying(backup))
-.sorted(Comparator.comparing(ScheduledBackupReconciler::due).reversed().thenComparing(backup -> backup.getMetadata().getName()))
-.flatMap(backup -> StatusConditions.find(backup.getStatus().conditions(), BackupReconciler.isStored(backup) ? Moorage.DEGRADED : Moorage.READY).stream()
-.map(why -> new Explanation(FindingKind.BACKUP_FAILING.reason(), "no run has succeeded " + (lastSuccess == null ? "yet" : "since " + lastSuccess) + "; Backup " + backup.getMetadata().getName() + ": " + why.getMessage())))
-.findFirst();
-}
+    private static Optional<Explanation> failureSinceSuccess(String lastSuccess, Collection<Backup> backups) {
+        return backups.stream()
+                .filter(backup -> lastSuccess == null || due(backup).isAfter(Instant.parse(lastSuccess)))
+                .filter(backup ->
+                        backup.getStatus() != null && !isComplete(backup) && !BackupReconciler.isCopying(backup))
+                .sorted(Comparator.comparing(ScheduledBackupReconciler::due)
+                        .reversed()
+                        .thenComparing(backup -> backup.getMetadata().getName()))
+                .flatMap(backup -> StatusConditions.find(
+                                backup.getStatus().conditions(),
+                                BackupReconciler.isStored(backup) ? Moorage.DEGRADED : Moorage.READY)
+                        .stream()
+                        .map(why -> new Explanation(
+                                FindingKind.BACKUP_FAILING.reason(),
+                                "no run has succeeded " + (lastSuccess == null ? "yet" : "since " + lastSuccess)
+                                        + "; Backup " + backup.getMetadata().getName() + ": " + why.getMessage())))
+                .findFirst();
+    }
 
-private static boolean isComplete(List<Backup> run) {
+    private static boolean isComplete(List<Backup> run) {
         String size = Integer.toString(run.size());
         // Backups that an earlier build created lack RUN_SIZE.
         return run.stream().allMatch(ScheduledBackupReconciler::isComplete)
@@ -350,13 +366,16 @@ private static boolean isComplete(List<Backup> run) {
             ScheduledBackup schedule,
             ScheduledBackupStatusBuilder status,
             Explanation state,
-            Optional<Explanation> failure, Optional<Instant> overdueSince,
+            Optional<Explanation> failure,
+            Optional<Instant> overdueSince,
             Instant now) {
         Long generation = schedule.getMetadata().getGeneration();
         boolean isRunning = state.reason().equals("Running");
         Optional<Explanation> degraded = FAILURES.contains(state.reason())
                 ? Optional.of(state)
-                : Optional.ofNullable(status.maintenanceFailure()).map(why -> new Explanation(RepositoryMaintenance.FAILED, why)).or(() -> failure);
+                : Optional.ofNullable(status.maintenanceFailure())
+                        .map(why -> new Explanation(RepositoryMaintenance.FAILED, why))
+                        .or(() -> failure);
         StatusConditions conditions = new StatusConditions(status.conditions(), generation, now)
                 .set(Moorage.READY, state.reason().equals("Complete"), state)
                 .set(Moorage.PROGRESSING, isRunning, isRunning ? state : StatusConditions.IDLE)

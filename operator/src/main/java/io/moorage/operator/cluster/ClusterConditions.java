@@ -53,8 +53,12 @@ final class ClusterConditions {
         Optional<String> podProblem = PodProblems.first(round.nodePods, round.claims);
         setReady(conditions, round, api, podProblem);
         setProgressing(conditions, round, paused);
-        Optional<Explanation> problem = ClusterProblems.of(round, nodes).stream().findFirst();
-conditions.set(Moorage.DEGRADED, problem.isPresent(), problem.orElse(new Explanation("Whole", "all replicas of all groups are up to date")));
+        Optional<Explanation> problem =
+                ClusterProblems.of(round, nodes).stream().findFirst();
+        conditions.set(
+                Moorage.DEGRADED,
+                problem.isPresent(),
+                problem.orElse(new Explanation("Whole", "all replicas of all groups are up to date")));
         setSpaceLow(
                 conditions,
                 cluster.getSpec(),

@@ -1,8 +1,8 @@
 package io.moorage.operator.common;
 
-import java.util.function.Supplier;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /**

@@ -2,7 +2,6 @@ package io.moorage.operator.volume;
 
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
-import java.time.Instant;
 import io.moorage.admin.findings.VolumeLimits;
 import io.moorage.admin.placement.MisplacedExtents;
 import io.moorage.crds.Moorage;
@@ -17,6 +16,7 @@ import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.RestoreProgress.Phase;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -101,9 +101,14 @@ record VolumeAssessment(
             return "it serves reads; writes wait until it is restored to an earlier state";
         }
         VolumeLimits limits = new VolumeLimits(volume);
-Optional<String> obstacle = limits.readOnly(Instant.now()).or(() -> limits.space().filter(space -> space.kind() == FindingKind.VOLUME_FULL)).map(Symptom::message)
-.or(() -> Optional.of("a disk of its group is full").filter(any -> group.group().hasFullMember()));
-return "it serves reads" + obstacle.map(why -> ", but " + why).orElse(volume.getReplication().getFence() == 0 ? " and writes" : "")
+        Optional<String> obstacle = limits.readOnly(Instant.now())
+                .or(() -> limits.space().filter(space -> space.kind() == FindingKind.VOLUME_FULL))
+                .map(Symptom::message)
+                .or(() -> Optional.of("a disk of its group is full")
+                        .filter(any -> group.group().hasFullMember()));
+        return "it serves reads"
+                + obstacle.map(why -> ", but " + why)
+                        .orElse(volume.getReplication().getFence() == 0 ? " and writes" : "")
                 + (volume.hasCopying() ? ", while the records of its source are copied" : "")
                 + describeTree(volume);
     }

@@ -307,7 +307,8 @@ public final class VolumeReconciler implements Reconciler<Volume> {
                 .ifPresent(ready -> recordChange(volume, ready, "True", "False", created));
         StatusConditions.findChanged(conditions, status.conditions(), Moorage.DEGRADED)
                 .ifPresent(degraded -> recordChange(volume, degraded, "False", "True", created));
-StatusConditions.findChanged(conditions, status.conditions(), Moorage.SPACE_LOW).ifPresent(low -> recordChange(volume, low, "False", "True", created));
+        StatusConditions.findChanged(conditions, status.conditions(), Moorage.SPACE_LOW)
+                .ifPresent(low -> recordChange(volume, low, "False", "True", created));
     }
 
     private void recordChange(Volume volume, Condition condition, String healthy, String unhealthy, boolean created) {

@@ -1,7 +1,7 @@
 package io.moorage.operator.volume;
 
-import io.moorage.admin.findings.VolumeLimits;
 import io.fabric8.kubernetes.api.model.Condition;
+import io.moorage.admin.findings.VolumeLimits;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.crds.ErasureCodingStatusBuilder;
 import io.moorage.crds.GroupMemberBuilder;
@@ -157,16 +157,21 @@ final class VolumeStatusAssembler {
                     Moorage.DEGRADED, assessment.readiness().reason(), "the state of its replicas is unknown");
         }
         assessment.volume().ifPresent(stored -> setSpaceLow(conditions, stored));
-return conditions.list();
+        return conditions.list();
     }
 
-/** It is a condition of its own, because deployment tools must not wait or fail for a full volume. */
-private static void setSpaceLow(StatusConditions conditions, io.moorage.protocol.v1.Volume stored) {
-Optional<Explanation> lack = new VolumeLimits(stored).space().map(found -> new Explanation(found.reason(), found.message()));
-if (lack.isPresent() || StatusConditions.find(conditions.list(), Moorage.SPACE_LOW).isPresent()) {
-conditions.set(Moorage.SPACE_LOW, lack.isPresent(), lack.orElse(new Explanation("EnoughSpace", "the volume is not near a quota")));
-}
-}
+    /** It is a condition of its own, because deployment tools must not wait or fail for a full volume. */
+    private static void setSpaceLow(StatusConditions conditions, io.moorage.protocol.v1.Volume stored) {
+        Optional<Explanation> lack =
+                new VolumeLimits(stored).space().map(found -> new Explanation(found.reason(), found.message()));
+        if (lack.isPresent()
+                || StatusConditions.find(conditions.list(), Moorage.SPACE_LOW).isPresent()) {
+            conditions.set(
+                    Moorage.SPACE_LOW,
+                    lack.isPresent(),
+                    lack.orElse(new Explanation("EnoughSpace", "the volume is not near a quota")));
+        }
+    }
 
     private static Optional<Explanation> lostKey(Volume volume, StorageCluster cluster) {
         String name = volume.getMetadata().getName();

@@ -253,4 +253,24 @@ class ClusterConditionsTest {
         assertThat(PodProblems.ofMover(List.of(), List.of(ending, running), later))
                 .isEmpty();
     }
+
+    @Test
+    void aDeletedClaimIsAProblemWhileItsPodRuns() {
+        var pod = new PodBuilder()
+                .withNewMetadata()
+                .withName("main-node-1")
+                .endMetadata()
+                .build();
+        var claim = new PersistentVolumeClaimBuilder()
+                .withNewMetadata()
+                .withName("data-main-node-1")
+                .endMetadata()
+                .build();
+        assertThat(ClusterProblems.deletedClaims(List.of(pod), List.of(claim))).isEmpty();
+        claim.getMetadata().setDeletionTimestamp("2026-01-01T00:00:00Z");
+        assertThat(ClusterProblems.deletedClaims(List.of(pod), List.of(claim)).orElseThrow())
+                .contains("data-main-node-1");
+        pod.getMetadata().setDeletionTimestamp("2026-01-01T00:00:00Z");
+        assertThat(ClusterProblems.deletedClaims(List.of(pod), List.of(claim))).isEmpty();
+    }
 }

@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.moorage.admin.findings.FindingKind;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,8 +42,21 @@ class AlertsTest {
             assertThat(tests).contains("alertname=\"" + alert.path("alert").asText() + "\"");
             assertThat(alert.at("/labels/severity").asText()).isIn("critical", "warning");
             String runbook = alert.at("/annotations/runbook_url").asText();
-            assertThat(runbook.substring(runbook.indexOf('#'))).isIn(sections);
+            if (!runbook.endsWith("#{{ $labels.runbook | toLower }}")) {
+                assertThat(runbook.substring(runbook.indexOf('#'))).isIn(sections);
+            }
         });
+        assertThat(FindingKind.values())
+                .allSatisfy(kind -> assertThat("#" + URI.create(kind.runbook()).getFragment())
+                        .isIn(sections));
+    }
+
+    @Test
+    void noPanelShowsMissingDataAsGoodNews() throws IOException {
+        JsonNode dashboard = new ObjectMapper()
+                .readTree(ChartTest.CHART.resolve("dashboards/moorage.json").toFile());
+        assertThat(dashboard.findValuesAsText("expr")).noneMatch(query -> query.contains("vector("));
+        assertThat(dashboard.findValuesAsText("noValue")).allMatch(text -> text.matches("(?i).*no data"));
     }
 
     @Test

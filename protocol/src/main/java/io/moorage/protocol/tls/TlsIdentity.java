@@ -309,15 +309,21 @@ public final class TlsIdentity implements AutoCloseable {
     }
 
     /** Returns for how long the certificate is valid in all. */
-public Duration lifetime() { return Duration.between(certificate.getNotBefore().toInstant(), expires()); }
+    public Duration lifetime() {
+        return Duration.between(certificate.getNotBefore().toInstant(), expires());
+    }
 
-/** Names the place of the files, for messages. */
-public String directory() { return directory; }
+    /** Names the place of the files, for messages. */
+    public String directory() {
+        return directory;
+    }
 
-/** Says why the present files cannot be used, so that earlier ones stay in force. */
-public List<String> problems() { return List.copyOf(loggedProblems); }
+    /** Says why the present files cannot be used, so that earlier ones stay in force. */
+    public List<String> problems() {
+        return List.copyOf(loggedProblems);
+    }
 
-/** Stops reading the files. The managers stay usable. */
+    /** Stops reading the files. The managers stay usable. */
     @Override
     public void close() {
         poller.shutdownNow();

@@ -29,12 +29,37 @@ public record HealthReport(
         List<NodeStatus> nodes,
         String freeing,
         List<String> checks,
-        boolean kubernetesUnreachable, @Omitted @Nullable List<Finding> findings) {
-/** For a server that reports no findings. */
-public HealthReport(String status, String reason, String rebalancing, String healing, String spaceWarning, Map<String, String> publicVolumes, List<String> ruleWarnings, List<VolumeInfo> volumes, List<NodeStatus> nodes, String freeing, List<String> checks, boolean kubernetesUnreachable) {
-this(status, reason, rebalancing, healing, spaceWarning, publicVolumes, ruleWarnings, volumes, nodes, freeing, checks, kubernetesUnreachable, null);
-}
-
+        boolean kubernetesUnreachable,
+        @Omitted @Nullable List<Finding> findings) {
+    /** For a server that reports no findings. */
+    public HealthReport(
+            String status,
+            String reason,
+            String rebalancing,
+            String healing,
+            String spaceWarning,
+            Map<String, String> publicVolumes,
+            List<String> ruleWarnings,
+            List<VolumeInfo> volumes,
+            List<NodeStatus> nodes,
+            String freeing,
+            List<String> checks,
+            boolean kubernetesUnreachable) {
+        this(
+                status,
+                reason,
+                rebalancing,
+                healing,
+                spaceWarning,
+                publicVolumes,
+                ruleWarnings,
+                volumes,
+                nodes,
+                freeing,
+                checks,
+                kubernetesUnreachable,
+                null);
+    }
 
     /** For an API server that reaches Kubernetes. */
     public HealthReport(

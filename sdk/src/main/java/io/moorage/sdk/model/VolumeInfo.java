@@ -210,9 +210,16 @@ public record VolumeInfo(
     }
 
     /** The phase is Pending, Ready, Degraded, Unavailable, Deleting or Deleted. Only the answer to a GET of one volume has findings. */
-    public record Status(String phase, String reason, List<Replica> replicas, boolean mayHaveUnreadableFiles, @Omitted @Nullable List<Finding> findings) {
-/** For an answer without findings. */
-public Status(String phase, String reason, List<Replica> replicas, boolean mayHaveUnreadableFiles) { this(phase, reason, replicas, mayHaveUnreadableFiles, null); }
+    public record Status(
+            String phase,
+            String reason,
+            List<Replica> replicas,
+            boolean mayHaveUnreadableFiles,
+            @Omitted @Nullable List<Finding> findings) {
+        /** For an answer without findings. */
+        public Status(String phase, String reason, List<Replica> replicas, boolean mayHaveUnreadableFiles) {
+            this(phase, reason, replicas, mayHaveUnreadableFiles, null);
+        }
 
         /** For a volume that reports no loss. */
         public Status(String phase, String reason, List<Replica> replicas) {

@@ -305,6 +305,10 @@ class ColdTierTest {
         pass();
         assertThat(TierTypes.storesOf(cluster)).containsExactly(moved, store);
         assertThat(cluster.getStatus().coldStores().get(1).problem()).startsWith("keep " + store.url());
+        assertThat(metrics.scrape().lines())
+                .as("the former bucket does not fail")
+                .anyMatch(line ->
+                        line.startsWith("moorage_cold_store_healthy") && line.endsWith(store.url() + "\"} 1.0"));
 
         if (isGivenUp) {
             changeUrl("prefix");

@@ -1,0 +1,197 @@
+package io.moorage.api.findings;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.moorage.admin.control.ManagedVolume.Phase;
+import io.moorage.admin.findings.FindingKind;
+import io.moorage.admin.findings.Symptom;
+import io.moorage.api.users.Users.ClusterRole;
+import io.moorage.crds.Moorage;
+import io.moorage.protocol.tls.TlsIdentity;
+import io.moorage.protocol.v1.NodeState;
+import io.moorage.protocol.v1.SiteRole;
+import io.moorage.sdk.model.Finding;
+import io.moorage.testkit.FiringAlerts;
+import io.moorage.testkit.TestCertificates;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.ThrowingConsumer;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Follows each kind of trouble from a simulated report to its finding, its metric and its alert. TroublesIT causes real ones. */
+@NullMarked
+class TroubleTableTest {
+    @TempDir
+    Path directory;
+
+    /** A kind without a row does not compile. */
+    private List<ThrowingConsumer<SimulatedSources>> causes(FindingKind kind) {
+        return switch (kind) {
+            case NO_LEADER ->
+                List.of(
+                        s -> s.phase = Phase.UNAVAILABLE,
+                        s -> s.condition("StorageCluster", "Ready", "False", "GroupsNotReady"));
+            case CLUSTER_NOT_READY -> List.of(s -> s.condition("StorageCluster", "Ready", "False", "Novel"));
+            case DATA_UNAVAILABLE -> List.of(s -> s.condition("Volume", "Ready", "False", "DataUnavailable"));
+            case VOLUME_LOCKED -> List.of(s -> s.condition("Volume", "Ready", "False", "KeyUnavailable"));
+            case VOLUME_FULL ->
+                List.of(s -> s.stored.getUsageBuilder().setLogicalBytes(500).setKeptBytes(495));
+            case VOLUME_READ_ONLY ->
+                List.of(
+                        s -> s.stored.getReplicationBuilder().getLeaseBuilder().setDurationMs(1),
+                        s -> s.stored.getReplicationBuilder().setRole(SiteRole.SITE_ROLE_FENCED));
+            case DISKS_FULL -> List.of(s -> s.node.setState(NodeState.NODE_STATE_FULL));
+            case COLD_STORE_FAILING ->
+                List.of(s -> s.status("StorageCluster", "coldStores: [{store: {name: c}, problem: p}]"));
+            case CLAIM_DELETED ->
+                List.of(s -> s.status("StorageCluster", "furtherProblems: [{reason: ClaimDeleted, message: m}]"));
+            case CERTIFICATE_EXPIRES_SOON -> List.of(s -> serveCertificate(s, Duration.ofHours(1)));
+            case CERTIFICATE_EXPIRES -> List.of(s -> serveCertificate(s, Duration.ofHours(5)));
+            case RESTART_UNSAFE ->
+                List.of(s -> s.condition("StorageCluster", "Degraded", "True", "CertificateNotUsable"));
+            case KEY_UNAVAILABLE -> List.of(s -> s.condition("Volume", "EncryptionReady", "False", "KeyUnavailable"));
+            case VOLUME_NEARLY_FULL -> List.of(s -> s.stored.getUsageBuilder().setLogicalBytes(900));
+            case SPACE_LOW -> List.of(s -> s.condition("StorageCluster", "SpaceLow", "True", "NoRoomToHeal"));
+            case REPLICAS_LOST ->
+                List.of(
+                        s -> {
+                            s.nodeAnswers = false;
+                            s.phase = Phase.DEGRADED;
+                        },
+                        s -> s.node.setState(NodeState.NODE_STATE_STOPPING));
+            case CLOCK_SKEW -> List.of(s -> s.node.setClockAheadMs(-90_000));
+            case UPDATE_STUCK -> List.of(s -> s.condition("StorageCluster", "Progressing", "False", "UpdateStuck"));
+            case BACKUP_FAILING ->
+                List.of(s -> s.status("ScheduledBackup", "maintenanceFailure: m, lockExtensionFailed: true"));
+            case SCHEDULE_OVERDUE ->
+                List.of(
+                        s -> s.status("ScheduledBackup", "nextScheduleTime: '2020-01-01T00:00:00Z'"),
+                        s -> s.status("Volume", "nextSnapshotTime: '2020-01-01T00:00:00Z'"));
+            case REPLICATION_UNHEALTHY ->
+                List.of(
+                        s -> s.condition("Volume", "Replicating", "False", "SendFailed"),
+                        s -> s.status("Volume", "replication: {unsentKeys: [k]}"),
+                        s -> s.status("Volume", "replication: {differingObjects: 1}"));
+            case JOB_KEEPS_FAILING ->
+                List.of(s -> s.jobs.addJobsBuilder()
+                        .setId("ownership")
+                        .setError("confirm")
+                        .setFailingSinceMs(1));
+            case MOVER_UNAVAILABLE -> List.of(s -> s.moverAnswers = false);
+            case OPERATOR_SILENT -> List.of(s -> s.jobs.setSecondsSinceAssignment(121));
+            case STATE_UNKNOWN -> List.of(s -> s.kubernetesAnswers = false);
+            case CLUSTER_DEGRADED ->
+                List.of(s -> s.status("StorageCluster", "coldStores: [{store: {name: c}, warning: w}]"));
+            case RESOURCE_FAILING -> List.of(s -> s.condition("Snapshot", "Ready", "False", "Creating"));
+            case REPLICAS_NOT_READY -> List.of(s -> s.phase = Phase.DEGRADED);
+            case DISK_FILLS_UP -> List.of(s -> s.bytesPerDay = 6000);
+            case COLD_STORE_MOVING ->
+                List.of(s -> s.status("StorageCluster", "coldStores: [{store: {name: c}, problem: p, movedTo: u}]"));
+            case LACKED_AT_PROMOTION -> List.of(s -> s.status("Volume", "replication: {lackedAtPromotion: [k]}"));
+            case PAUSED -> List.of(s -> s.resource("Volume", "moorage.io/pause: 'true'", ""));
+        };
+    }
+
+    private void serveCertificate(SimulatedSources sources, Duration left) throws Exception {
+        new TestCertificates().issue(directory, "test://server", left);
+        try (TlsIdentity identity = TlsIdentity.open(directory)) {
+            sources.certificates.add(identity);
+        }
+    }
+
+    @Test
+    void eachTroubleIsOneFindingWithItsMetricAndAlert() throws Throwable {
+        FiringAlerts alerts = new FiringAlerts();
+        for (FindingKind kind : FindingKind.values()) {
+            for (ThrowingConsumer<SimulatedSources> cause : causes(kind)) {
+                SimulatedSources sources = new SimulatedSources();
+                assertThat(sources.findings(ClusterRole.ADMIN)).isEmpty();
+                cause.accept(sources);
+                List<Finding> findings = sources.findings(ClusterRole.ADMIN);
+                assertThat(findings).as(kind.name()).extracting(Finding::remedy).containsExactly(kind.remedy(false));
+                if (findings.get(0).resource().equals("Volume/a")) {
+                    assertThat(sources.survey.findingsOf(sources.volume(), ClusterRole.ADMIN))
+                            .isEqualTo(findings);
+                }
+                alerts.expect(sources.metrics(), findings.get(0).reason(), kind.severity());
+            }
+        }
+        alerts.verify(directory);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "Ready, False",
+        "Ready, Unknown",
+        "Degraded, True",
+        "Degraded, Unknown",
+        "Stalled, True",
+        "Progressing, False",
+        "Novel, False"
+    })
+    void anUnknownBadConditionOfAnyResourceIsAFinding(String type, String status) {
+        for (Class<?> kind : Moorage.resources()) {
+            SimulatedSources sources = new SimulatedSources();
+            sources.condition(kind.getSimpleName(), type, status, "Unheard");
+            assertThat(sources.findings(ClusterRole.ADMIN))
+                    .extracting(Finding::resource, Finding::reason)
+                    .containsExactly(tuple(kind.getSimpleName() + "/a", "Unheard"));
+        }
+    }
+
+    @Test
+    void wishedStatesAndLongWorkAreNoFindings() {
+        SimulatedSources sources = new SimulatedSources();
+        sources.stored
+                .getReplicationBuilder()
+                .setRole(SiteRole.SITE_ROLE_STANDBY)
+                .setFence(1)
+                .getLeaseBuilder()
+                .setDurationMs(1);
+        sources.condition("StorageUser", "Ready", "False", "Suspended");
+        sources.condition("ScheduledBackup", "Ready", "False", "NotDueYet");
+        sources.condition("Backup", "Ready", "False", "Copying");
+        sources.condition("Volume", "EncryptionReady", "False", "Migrating");
+        assertThat(sources.findings(ClusterRole.ADMIN)).isEmpty();
+    }
+
+    @Test
+    void namesOfFilesReachOnlyReadersWithTheRole() {
+        SimulatedSources sources = new SimulatedSources();
+        sources.condition("Backup", "Degraded", "True", "FilesMissing");
+        assertThat(sources.findings(ClusterRole.ADMIN).toString()).contains("secret.txt");
+        assertThat(sources.findings(ClusterRole.VIEWER).toString())
+                .contains("FilesMissing")
+                .doesNotContain("secret.txt");
+        sources.condition("Volume", "Replicating", "False", "EntriesDamaged");
+        assertThat(sources.survey.findingsOf(sources.volume(), ClusterRole.NONE).toString())
+                .contains("EntriesDamaged")
+                .doesNotContain("secret.txt");
+    }
+
+    @Test
+    void aVolumeThatDoesNotAnswerHasNoUsage() {
+        SimulatedSources sources = new SimulatedSources();
+        assertThat(sources.metrics()).contains("moorage_findings 0", "moorage_volume_used_bytes{");
+        sources.phase = Phase.UNAVAILABLE;
+        assertThat(sources.metrics()).doesNotContain("moorage_volume_used_bytes{");
+    }
+
+    @Test
+    void manyEqualFindingsAreBoundedAndHideNoOther() {
+        List<Symptom> all = new ArrayList<>(List.of(FindingKind.CLOCK_SKEW.of("late")));
+        IntStream.range(0, 1000).forEach(i -> all.add(FindingKind.VOLUME_FULL.of("Volume/" + i, "full")));
+        assertThat(HealthSurvey.condense(all))
+                .hasSize(HealthSurvey.MAX_PER_REASON + 2)
+                .extracting(Symptom::message)
+                .endsWith("980 more resources have this finding", "late");
+    }
+}
