@@ -152,7 +152,7 @@ final class TroubledServer implements AutoCloseable {
                 name,
                 object instanceof StorageCluster
                         ? "{'spec':{'keepDeletedFor':'" + object.getMetadata().getGeneration() + "h'}}"
-                        : "{'metadata':{'annotations':{'moorage.io/pause':'no-"
+                        : "{'metadata':{'annotations':{'touched':'"
                                 + object.getMetadata().getResourceVersion() + "'}}}");
         return kubernetes
                 .getKubernetesSerialization()

@@ -119,8 +119,8 @@ public final class HealthSurvey {
                 .orElseGet(() ->
                         List.of(FindingKind.STATE_UNKNOWN.of("Kubernetes has not listed the resources in time"))));
         forecast().filter(any -> seen.cluster().fullNodes().isEmpty()).ifPresent(found::add);
-        if (found.stream().anyMatch(each -> each.kind() == FindingKind.REPLICAS_LOST)) {
-            // A lost node is one finding, however many volumes it degrades.
+        if (found.stream().anyMatch(each -> each.kind() == FindingKind.REPLICAS_LOST || each.kind() == FindingKind.NO_LEADER)) {
+            // These only follow from it, and the advice in a condition may be outdated.
             found.removeIf(each -> each.kind() == FindingKind.REPLICAS_NOT_READY);
         }
         return condense(found);
@@ -136,7 +136,7 @@ public final class HealthSurvey {
             limits.readOnly(clock.instant()).ifPresent(found::add);
         });
         if (volume.phase() == ManagedVolume.Phase.UNAVAILABLE
-                && found.stream().noneMatch(each -> each.kind() == FindingKind.VOLUME_LOCKED)) {
+                && found.stream().noneMatch(each -> each.kind() == FindingKind.VOLUME_LOCKED || each.reason().equals("Unreadable"))) {
             found.add(
                     volume.encryption()
                                     .filter(key -> key.reason().equals(Moorage.KEY_UNAVAILABLE))

@@ -60,7 +60,9 @@ final class Administrator {
     void attend() {
         Finding.unlessSoon("available", () -> {
             Site.Answer status = site.run("status");
-            Matcher recover = RECOVER.matcher(status.text());
+            // The indented findings also tell of replicas that the operator rebuilds by itself.
+            String advice = status.text().replaceAll("(?m)^  .*", "");
+            Matcher recover = RECOVER.matcher(advice);
             if (recover.find()) {
                 hasAcceptedLoss = true;
                 site.run(Splitter.on(' ')
@@ -68,7 +70,7 @@ final class Administrator {
                         .toArray(String[]::new));
                 return status.text();
             }
-            if (follow(status.text())) {
+            if (follow(advice)) {
                 restart();
                 status = site.run("status");
             }
