@@ -11,7 +11,6 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.DamagedReplicas;
 import io.moorage.client.cluster.GroupSnapshot;
-import io.moorage.crds.Moorage;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.NodeState;
@@ -73,7 +72,7 @@ public record Availability(
                                 ? FindingKind.STATE_UNKNOWN.of(plane.trouble())
                                 : FindingKind.DATA_UNAVAILABLE
                                         .of(plane.trouble())
-                                        .because(Moorage.S3_KEY_LOST),
+                                        .because("S3KeyLost"),
                         FindingKind.REPLICAS_NOT_READY.of(plane.missingReplicas()))
                 .filter(symptom -> !symptom.message().isEmpty())
                 .forEach(found::add);

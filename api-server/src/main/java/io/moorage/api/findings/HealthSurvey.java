@@ -9,7 +9,6 @@ import io.moorage.admin.findings.VolumeLimits;
 import io.moorage.admin.jobs.TimeLeft;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.MoorageException;
-import io.moorage.crds.Moorage;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.sdk.model.ClusterState;
@@ -119,7 +118,8 @@ public final class HealthSurvey {
                 .orElseGet(() ->
                         List.of(FindingKind.STATE_UNKNOWN.of("Kubernetes has not listed the resources in time"))));
         forecast().filter(any -> seen.cluster().fullNodes().isEmpty()).ifPresent(found::add);
-        if (found.stream().anyMatch(each -> each.kind() == FindingKind.REPLICAS_LOST || each.kind() == FindingKind.NO_LEADER)) {
+        if (found.stream()
+                .anyMatch(each -> each.kind() == FindingKind.REPLICAS_LOST || each.kind() == FindingKind.NO_LEADER)) {
             // These only follow from it, and the advice in a condition may be outdated.
             found.removeIf(each -> each.kind() == FindingKind.REPLICAS_NOT_READY);
         }
@@ -136,14 +136,16 @@ public final class HealthSurvey {
             limits.readOnly(clock.instant()).ifPresent(found::add);
         });
         if (volume.phase() == ManagedVolume.Phase.UNAVAILABLE
-                && found.stream().noneMatch(each -> each.kind() == FindingKind.VOLUME_LOCKED || each.reason().equals("Unreadable"))) {
+                && found.stream()
+                        .noneMatch(each -> each.kind() == FindingKind.VOLUME_LOCKED
+                                || each.reason().equals("Unreadable"))) {
             found.add(
                     volume.encryption()
-                                    .filter(key -> key.reason().equals(Moorage.KEY_UNAVAILABLE))
+                                    .filter(key -> key.reason().equals(FindingKind.KEY_UNAVAILABLE.reason()))
                                     .isPresent()
                             ? FindingKind.VOLUME_LOCKED
                                     .of(Symptom.volume(name), volume.reason())
-                                    .because(Moorage.KEY_UNAVAILABLE)
+                                    .because(FindingKind.KEY_UNAVAILABLE.reason())
                             : FindingKind.NO_LEADER.of(Symptom.volume(name), volume.reason()));
         } else if (volume.mayHaveUnreadableFiles()) {
             found.add(FindingKind.DATA_UNAVAILABLE.of(Symptom.volume(name), volume.reason()));

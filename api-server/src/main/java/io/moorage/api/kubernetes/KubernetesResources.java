@@ -9,7 +9,6 @@ import io.fabric8.kubernetes.client.dsl.Resource;
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.api.cluster.ResourceAccess;
-import io.moorage.api.findings.ResourceSymptoms;
 import io.moorage.api.kubernetes.ResourcePatcher.JsonPatch;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;

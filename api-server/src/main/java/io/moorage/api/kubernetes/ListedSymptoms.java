@@ -7,7 +7,6 @@ import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
-import io.moorage.api.findings.ResourceSymptoms;
 import io.moorage.crds.Backup;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.MoorageResource;

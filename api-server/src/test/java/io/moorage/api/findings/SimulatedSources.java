@@ -10,6 +10,7 @@ import io.moorage.admin.control.ControlPlane.ManagedNode;
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.admin.control.ManagedVolume.Phase;
 import io.moorage.admin.findings.Symptom;
+import io.moorage.api.kubernetes.ResourceSymptoms;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;

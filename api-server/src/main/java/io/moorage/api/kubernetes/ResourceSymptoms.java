@@ -1,4 +1,4 @@
-package io.moorage.api.findings;
+package io.moorage.api.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Condition;
 import io.moorage.admin.findings.FindingKind;

@@ -1,4 +1,4 @@
-package io.moorage.api.findings;
+package io.moorage.api.kubernetes;
 
 import com.google.common.base.Strings;
 import io.fabric8.kubernetes.api.model.Condition;
