@@ -82,6 +82,7 @@ final class RestRoutes {
         RunningChecks checks = new RunningChecks(access, InstantSource.system());
         List<Route> routes = new ArrayList<>();
         routes.addAll(administration(
+                survey,
                 server,
                 access.plane(),
                 new HealthApi(
@@ -90,8 +91,7 @@ final class RestRoutes {
                         users,
                         new WebhookRights(access, users, policies)::paused,
                         checks::describe),
-                survey,
-                new VolumesApi(volumes, policies, settings, survey),
+                new VolumesApi(volumes, policies, settings),
                 new UsersApi(users, policies)));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));
         routes.add(get("/storage/traffic", VIEWER, exchange -> exchange.json(200, traffic.overview())));
@@ -106,10 +106,10 @@ final class RestRoutes {
     }
 
     private static List<Route> administration(
+            HealthSurvey survey,
             ServerApi server,
             ControlPlane plane,
             HealthApi health,
-            HealthSurvey survey,
             VolumesApi volumes,
             UsersApi users) {
         NodesApi nodes = new NodesApi(plane);
@@ -127,7 +127,7 @@ final class RestRoutes {
                 get("/storage/health/ready", PROBE, health::ready),
                 get("/storage/volumes", SIGNED_IN, volumes::list),
                 post("/storage/volumes", MANAGES_VOLUMES, volumes::create),
-                get("/storage/volumes/{volume}", SIGNED_IN, volumes::show),
+                get("/storage/volumes/{volume}", SIGNED_IN, exchange -> volumes.show(exchange, survey)),
                 patch("/storage/volumes/{volume}", MANAGES_VOLUMES, volumes::update),
                 put("/storage/volumes/{volume}", MANAGES_VOLUMES, volumes::replace),
                 delete("/storage/volumes/{volume}", MANAGES_VOLUMES, volumes::delete),

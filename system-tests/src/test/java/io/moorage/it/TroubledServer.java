@@ -63,8 +63,13 @@ final class TroubledServer implements AutoCloseable {
                 .build();
         process = new ServeProcess(directory).withKey(TestUsers.ADMIN.id(), TestUsers.ADMIN.secret());
         process.environment.put("JAVA_TOOL_OPTIONS", "-Dmoorage.test.speedUp=5");
-        process.start("--tls-directory", certificates.toString(), "--bucket", "bytes,entries,nearly,lonely,plain");
-        kubernetes = process.kubernetes();
+        try {
+            process.start("--tls-directory", certificates.toString(), "--bucket", "bytes,entries,nearly,lonely,plain");
+            kubernetes = process.kubernetes();
+        } catch (Exception | AssertionError e) {
+            process.close();
+            throw e;
+        }
     }
 
     /** Replaces the certificate by one that is valid for two days in all. */

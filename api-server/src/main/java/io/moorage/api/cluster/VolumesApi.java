@@ -28,6 +28,7 @@ import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.sdk.model.BucketRules;
+import io.moorage.sdk.model.Finding;
 import io.moorage.sdk.model.Items;
 import io.moorage.sdk.model.NewVolume;
 import io.moorage.sdk.model.VolumeChanges;
@@ -49,10 +50,8 @@ public final class VolumesApi {
     private final AuthorizedVolumes sources;
     private final Policies policies;
     private final VolumeSettings settings;
-    private final HealthSurvey survey;
 
-    public VolumesApi(AuthorizedVolumes sources, Policies policies, VolumeSettings settings, HealthSurvey survey) {
-        this.survey = survey;
+    public VolumesApi(AuthorizedVolumes sources, Policies policies, VolumeSettings settings) {
         this.settings = settings;
         this.policies = policies;
         this.plane = sources.volumes().plane();
@@ -121,23 +120,22 @@ public final class VolumesApi {
         return new StateSelector(sources, exchange, from.volume()).cloneOrigin(from.snapshot(), from.at());
     }
 
-    public void show(HttpExchange exchange) throws IOException {
+    public void show(HttpExchange exchange, HealthSurvey survey) throws IOException {
         String name = name(exchange);
         if (!exchange.authorizer().sees(name)) {
             throw missing(name);
         }
         Optional<ManagedVolume> status =
                 exchange.waitTime().map(wait -> plane.volume(name, wait)).orElseGet(() -> plane.volume(name));
-        exchange.json(200, details(exchange, name, status));
+        ClusterRole role = exchange.authorizer().principal().clusterRole();
+        List<Finding> findings = survey.findingsOf(status.orElseThrow(() -> missing(name)), role);
+        exchange.json(200, details(exchange, name, status, findings));
     }
 
-    private VolumeInfo details(HttpExchange exchange, String name, Optional<ManagedVolume> status) {
+    private VolumeInfo details(
+            HttpExchange exchange, String name, Optional<ManagedVolume> status, List<Finding> findings) {
         ManagedVolume volume = status.orElseThrow(() -> missing(name));
-        return VolumeJson.of(
-                volume,
-                publicAccess(policies, volume),
-                rules(exchange, name),
-                survey.findingsOf(volume, exchange.authorizer().principal().clusterRole()));
+        return VolumeJson.of(volume, publicAccess(policies, volume), rules(exchange, name), findings);
     }
 
     /** Returns null if the settings of the volume cannot be read. */
@@ -230,7 +228,7 @@ public final class VolumesApi {
         exchange.authorizer().checkManages(name);
         JsonNode sent = exchange.body(JsonNode.class);
         if (VolumeBody.isAnswer(sent)) {
-            VolumeBody.keepSettings((ObjectNode) sent, details(exchange, name, plane.volume(name)));
+            VolumeBody.keepSettings((ObjectNode) sent, details(exchange, name, plane.volume(name), List.of()));
         }
         VolumeChanges body = completion.apply(VolumeBody.read(sent, VolumeChanges.class));
         if (body.historyWindowSeconds() != null || body.encryption() != null) {
