@@ -185,7 +185,7 @@ spec:
                 type: array
               suspended:
                 default: false
-                description: "If true, all requests of the user are rejected. The access keys are kept. Defaults to false."
+                description: "If true, all requests of the user are rejected, and so are all requests of the people that subjects lists with the kind User. The access keys are kept. Defaults to false."
                 type: boolean
             required:
             - clusterRef
@@ -257,6 +257,10 @@ spec:
               observedGeneration:
                 description: metadata.generation of the spec that the operator processed last.
                 type: integer
+              revocationTime:
+                description: When access keys were last revoked. Webhooks that were created with them have stopped.
+                format: date-time
+                type: string
               rotation:
                 description: Value of the annotation moorage.io/rotate for which the keys were created.
                 type: string
@@ -458,7 +462,7 @@ spec:
                 type: array
               suspended:
                 default: false
-                description: "If true, all requests of the user are rejected. The access keys are kept. Defaults to false."
+                description: "If true, all requests of the user are rejected, and so are all requests of the people that subjects lists with the kind User. The access keys are kept. Defaults to false."
                 type: boolean
             required:
             - clusterRef
@@ -530,6 +534,10 @@ spec:
               observedGeneration:
                 description: metadata.generation of the spec that the operator processed last.
                 type: integer
+              revocationTime:
+                description: When access keys were last revoked. Webhooks that were created with them have stopped.
+                format: date-time
+                type: string
               rotation:
                 description: Value of the annotation moorage.io/rotate for which the keys were created.
                 type: string

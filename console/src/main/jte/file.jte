@@ -97,7 +97,13 @@
   </div>
   @if(facts != null && file.isPresent())
     @template.parts.dialog(id = "share", title = "Share by link", action = file.href("share"), submit = "Create link", content = @`
-      <p>Anyone with the link can download this file until it expires, or until you lose your access.</p>
+      @if(visit.principal().signIn().usedToken())
+        <p>Anyone with the link can download this file as it is now, until the link expires. Signing out does not end the link, nor does blocking your account at your sign-in provider.</p>
+        <p>To end it earlier, change, rename or delete the file, or have an administrator suspend you in Moorage.</p>
+      @else
+        <p>Anyone with the link can download this file, including later changes, until the link expires. Signing out does not end the link.</p>
+        <p>To end it earlier, rename or delete the file, or have an administrator revoke your access key.</p>
+      @endif
       <label>Expires after<select name="seconds"><option value="3600">1 hour</option><option value="86400" selected>1 day</option><option value="604800">7 days</option></select></label>
     `)
     @if(writes)@template.parts.changeDialogs(file, page.volume(), facts.version())@endif

@@ -33,7 +33,7 @@
         <label>Requests per second<input name="requestsPerSecond" value="${user.rateLimits().requestsPerSecond() == 0 ? "" : Long.toString(user.rateLimits().requestsPerSecond())}" placeholder="No limit"></label>
         <label>Bytes per second<input name="bytesPerSecond" value="${user.rateLimits().bytesPerSecond() == 0 ? "" : Long.toString(user.rateLimits().bytesPerSecond())}" placeholder="No limit"></label>
       </div>
-      <label class="switch"><input type="checkbox" name="suspended" checked="${user.suspended()}"><span>Suspended<small>All requests of the user are refused. The key is kept.</small></span></label>
+      <label class="switch"><input type="checkbox" name="suspended" checked="${user.suspended()}"><span>Suspended<small>All requests of the user, and of each person that it lists by name, are refused. The key is kept.</small></span></label>
       <footer><button class="primary">${page.isManaged() ? "Save user" : "Show the command"}</button></footer>
     </form>
     <section class="card">

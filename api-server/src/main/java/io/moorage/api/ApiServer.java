@@ -44,6 +44,7 @@ import io.moorage.api.s3.sts.SecurityTokenService;
 import io.moorage.api.security.FailedLogins;
 import io.moorage.api.security.RoutePermission;
 import io.moorage.api.security.token.SessionTokens;
+import io.moorage.api.security.token.SignIns;
 import io.moorage.api.security.token.TokenVerifier;
 import io.moorage.api.users.Users;
 import io.moorage.api.volumes.VolumeAccess;
@@ -67,6 +68,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
 /**
@@ -129,12 +131,14 @@ public final class ApiServer implements AutoCloseable {
         BucketPolicies policies = new BucketPolicies(buckets);
         FailedLogins failures = new FailedLogins();
         String sessionKeys = config.sessions().keysFile();
-        SessionTokens sessions = new SessionTokens(sessionKeys == null ? null : Path.of(sessionKeys), users);
+        SignIns signIns = new SignIns(users, tokens::issuers);
+        SessionTokens sessions = new SessionTokens(sessionKeys == null ? null : Path.of(sessionKeys), signIns);
         SignatureV4Verifier signatures = new SignatureV4Verifier(users::find, failures, sessions);
-        SecurityTokenService sts = new SecurityTokenService(users, tokens, sessions, signatures);
+        SecurityTokenService sts = new SecurityTokenService(signIns, tokens, sessions, signatures);
+        WebhookRights webhookRights = new WebhookRights(volumes, signIns, policies);
         webhooks = new WebhookDelivery(
                 volumes,
-                new WebhookRights(volumes, users, policies),
+                webhookRights,
                 config.webhooks().allow(),
                 new EventRecords(config.s3().region()));
         watchers = new Watchers(Math.min(config.limits().concurrentRequests() / 2, Listener.MAX_WAITING));
@@ -187,6 +191,8 @@ public final class ApiServer implements AutoCloseable {
                 settings,
                 users,
                 policies,
+                () -> Stream.concat(tokens.problems().stream(), webhookRights.paused().stream())
+                        .toList(),
                 watchers,
                 config);
         Authenticator authenticator = new Authenticator(users, signatures, tokens, failures);

@@ -30,7 +30,6 @@ import io.moorage.api.config.ApiConfig;
 import io.moorage.api.config.IpRange;
 import io.moorage.api.feed.CursorsApi;
 import io.moorage.api.feed.NotificationTargetsApi;
-import io.moorage.api.feed.WebhookRights;
 import io.moorage.api.feed.WebhooksApi;
 import io.moorage.api.files.BatchWrites;
 import io.moorage.api.files.ChecksApi;
@@ -61,6 +60,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** The table of all routes of the JSON APIs. {@code openapi.yaml} declares what each of them understands. */
 final class RestRoutes {
@@ -76,6 +76,7 @@ final class RestRoutes {
             VolumeSettings settings,
             Users users,
             Policies policies,
+            Supplier<List<String>> idleIssuersAndWebhooks,
             Watchers watchers,
             ApiConfig config) {
         AuthorizedVolumes volumes = new AuthorizedVolumes(access);
@@ -85,12 +86,7 @@ final class RestRoutes {
                 survey,
                 server,
                 access.plane(),
-                new HealthApi(
-                        access.plane(),
-                        policies,
-                        users,
-                        new WebhookRights(access, users, policies)::paused,
-                        checks::describe),
+                new HealthApi(access.plane(), policies, users, idleIssuersAndWebhooks, checks::describe),
                 new VolumesApi(volumes, policies, settings),
                 new UsersApi(users, policies)));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));

@@ -28,6 +28,9 @@ public abstract class MoorageResource<S, T> extends CustomResource<S, T> {
      */
     public record Unreadable(String field, String message, JsonNode document) {}
 
+    /** Annotation with {@code NAME/UID} of a resource as it was first created. Restores from a backup of Kubernetes keep it. */
+    public static final String ORIGIN_ANNOTATION = "moorage.io/origin";
+
     private transient @Nullable Unreadable unreadable;
 
     /** Returns why the resource could not be read completely; empty if it could. */
@@ -38,6 +41,15 @@ public abstract class MoorageResource<S, T> extends CustomResource<S, T> {
     /** Returns whether an object is one of our resources, and could not be read completely. */
     public static boolean isUnreadable(HasMetadata object) {
         return object instanceof MoorageResource<?, ?> resource && resource.unreadable != null;
+    }
+
+    /** Returns the UID in {@link #ORIGIN_ANNOTATION}; empty if there is none for this name. */
+    public static Optional<String> recordedUid(HasMetadata resource) {
+        String prefix = resource.getMetadata().getName() + "/";
+        return Optional.ofNullable(resource.getMetadata().getAnnotations())
+                .map(annotations -> annotations.get(ORIGIN_ANNOTATION))
+                .filter(value -> value.startsWith(prefix))
+                .map(value -> value.substring(prefix.length()));
     }
 
     void markUnreadable(Unreadable why) {

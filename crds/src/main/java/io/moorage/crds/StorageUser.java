@@ -109,7 +109,8 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
                     "Rate limits for all requests of the user together, over REST, S3 and keys. Each API server allows the whole rate. If omitted, there are none.")
             RateLimitSpec rateLimits,
 
-            @JsonPropertyDescription("If true, all requests of the user are rejected. The access keys are kept.")
+            @JsonPropertyDescription(
+                    "If true, all requests of the user are rejected, and so are all requests of the people that subjects lists with the kind User. The access keys are kept.")
             @Default("false")
             Boolean suspended,
 
@@ -251,7 +252,11 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
             String formerAccessKeyId,
 
             @JsonPropertyDescription("When the former access keys stop working.")
-            String formerExpirationTime) {
+            String formerExpirationTime,
+
+            @JsonPropertyDescription(
+                    "When access keys were last revoked. Webhooks that were created with them have stopped.")
+            String revocationTime) {
         public StorageUserStatus {
             conditions = conditions == null ? List.of() : List.copyOf(conditions);
         }

@@ -118,7 +118,10 @@ class ConsoleAccessTest {
                 send("POST", "/console/sign-in", "key=" + key.id() + "&secret=" + PercentCoding.encode(key.secret()));
         String cookie = response.headers().firstValue("Set-Cookie").orElseThrow();
         assertThat(cookie).contains("; HttpOnly; SameSite=Lax");
-        cookie = cookie.substring(0, cookie.indexOf(';'));
+        return loginOf(cookie.substring(0, cookie.indexOf(';')));
+    }
+
+    static Login loginOf(String cookie) throws Exception {
         return new Login(
                 cookie,
                 find(send("GET", "/console/volumes", "", "Cookie", cookie), "name=\"csrf-token\" content=\"([^\"]+)"));

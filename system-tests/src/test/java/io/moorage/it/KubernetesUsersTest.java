@@ -42,6 +42,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 
 /** Access keys of StorageUser resources and their Secrets, as an API server reads them. */
@@ -143,6 +144,32 @@ class KubernetesUsersTest {
                     .hasSizeGreaterThan(1);
         } finally {
             threads.shutdown();
+        }
+    }
+
+    @Test
+    void aRestoredUserIsTheSameAndANamesakeIsNot() {
+        try (MockKubernetes kubernetes = new MockKubernetes();
+                KubernetesClient client = kubernetes.client();
+                KubernetesUsers users = new KubernetesUsers(new KubernetesConnection(client, NAMESPACE, "local"))) {
+            user(client, "ann", "local", Instant.EPOCH);
+            String uid = resource(client, "ann").get().getMetadata().getUid();
+            users.start();
+            Callable<String> incarnation =
+                    () -> users.find("ID-ann").orElseThrow().user().incarnation();
+            ConditionFactory soon = await().atMost(Duration.ofSeconds(60)).ignoreExceptions();
+            String first = soon.until(incarnation, uid::endsWith);
+
+            resource(client, "ann").delete();
+            client.secrets().inNamespace(NAMESPACE).withName("ann").delete();
+            user(client, "ann", "local", Instant.EPOCH);
+            soon.until(incarnation, next -> !next.equals(first));
+
+            resource(client, "ann").edit(user -> {
+                user.getMetadata().setAnnotations(Map.of(StorageUser.ORIGIN_ANNOTATION, "ann/" + uid));
+                return user;
+            });
+            soon.until(incarnation, first::equals);
         }
     }
 

@@ -9,10 +9,12 @@ import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessGrant.Access;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
+import io.moorage.api.users.Users.Subject;
 import io.moorage.api.volumes.VolumeSettings.Effect;
 import io.moorage.client.kv.Kv.KvPutOptions;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.protocol.v1.Precondition;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -23,11 +25,13 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.http.ContentStreamProvider;
 import software.amazon.awssdk.http.SdkHttpMethod;
 import software.amazon.awssdk.http.SdkHttpRequest;
@@ -39,6 +43,7 @@ import software.amazon.awssdk.http.auth.aws.signer.AwsV4HttpSigner;
  */
 final class SecretsScene implements AutoCloseable {
     static final List<String> DIRECTORIES = List.of("a/", "b/");
+    private static final String SECOND_GROUP = "everyone";
     private static final AtomicInteger COUNT = new AtomicInteger();
 
     enum Kind {
@@ -65,6 +70,7 @@ final class SecretsScene implements AutoCloseable {
     final DrawnRights rights;
     final boolean isVersioned;
     final AccessKey key;
+    final String authorization;
     final ConsoleAccessTest.Login login;
     final RestClient admin = new RestClient(S3Fixture.api().toString());
 
@@ -80,13 +86,28 @@ final class SecretsScene implements AutoCloseable {
     private final SplittableRandom random;
 
     SecretsScene(long seed) throws Exception {
+        this(seed, Optional.empty());
+    }
+
+    /**
+     * With an issuer, REST and the console are used by a person who is also in a second group. That group has no rights, so it must change
+     * nothing. An Allow could give it some, so a scene with an Allow has no such person.
+     */
+    SecretsScene(long seed, Optional<StaffIssuer> issuer) throws Exception {
         random = new SplittableRandom(seed);
         rights = DrawnRights.draw(random, volume);
         isVersioned = random.nextBoolean();
         S3Fixture.volume(volume);
-        change(spec -> spec.mountable(true));
-        key = S3Fixture.users().create(user, ClusterRole.NONE, List.of(AccessGrant.EVERYTHING));
-        login = ConsoleAccessTest.signIn(key);
+        change(volume, spec -> spec.mountable(true));
+        key = addUser(user, ClusterRole.NONE, List.of(AccessGrant.EVERYTHING));
+        if (issuer.isPresent() && rights.statements().stream().noneMatch(DrawnRights.Statement::allows)) {
+            addUser(SECOND_GROUP, ClusterRole.NONE, List.of());
+            authorization = "Bearer " + issuer.get().token(List.of(user, SECOND_GROUP));
+            login = issuer.get().signIn(List.of(user, SECOND_GROUP));
+        } else {
+            authorization = TestUsers.basic(key);
+            login = ConsoleAccessTest.signIn(key);
+        }
         if (isVersioned) {
             must(s3(
                     "PUT",
@@ -115,7 +136,12 @@ final class SecretsScene implements AutoCloseable {
                             ? s3("DELETE", "/" + gone, "")
                             : rest("DELETE", "/kv/" + volume + "/" + gone, ""));
         }
-        receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        receiver = startReceiver(received);
+    }
+
+    /** Starts a server that collects deliveries by the name of their webhook. */
+    static HttpServer startReceiver(Map<String, String> received) throws IOException {
+        HttpServer receiver = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         receiver.createContext("/", exchange -> {
             received.merge(
                     exchange.getRequestHeaders().getFirst("X-Moorage-Webhook"),
@@ -125,14 +151,15 @@ final class SecretsScene implements AutoCloseable {
             exchange.close();
         });
         receiver.start();
+        return receiver;
     }
 
     /** Replaces the user's rights by the drawn ones, and writes the late files. */
     void restrict() throws Exception {
         List<AccessGrant> grants = new ArrayList<>(rights.grant().stream().toList());
         grants.add(new AccessGrant(volume + "-*", "", Access.ADMIN));
-        S3Fixture.users().add(user, rights.role(), grants, List.of());
-        change(spec -> spec.policy(policy()));
+        addUser(user, rights.role(), grants);
+        change(volume, spec -> spec.policy(policy()));
         for (String directory : DIRECTORIES) {
             // A change of this kind also names a key in the other directory.
             String source = name(other(directory), "late-source", Kind.NAME);
@@ -152,6 +179,10 @@ final class SecretsScene implements AutoCloseable {
         }
     }
 
+    private static AccessKey addUser(String name, ClusterRole role, List<AccessGrant> grants) {
+        return S3Fixture.users().add(name, role, grants, List.of(new Subject(Subject.Kind.GROUP, name)));
+    }
+
     String policy() {
         return rights.policy(volume, user, find("a/", Kind.FORMER_CONTENT).version());
     }
@@ -160,7 +191,7 @@ final class SecretsScene implements AutoCloseable {
         return directory.equals("a/") ? "b/" : "a/";
     }
 
-    private void change(UnaryOperator<VolumeSpecBuilder> change) {
+    static void change(String volume, UnaryOperator<VolumeSpecBuilder> change) {
         S3Fixture.plane()
                 .settings()
                 .update(
@@ -226,7 +257,7 @@ final class SecretsScene implements AutoCloseable {
                 target,
                 json.replace('\'', '"'),
                 "Authorization",
-                TestUsers.basic(key),
+                authorization,
                 "Content-Type",
                 "application/json"));
     }
@@ -245,7 +276,15 @@ final class SecretsScene implements AutoCloseable {
     }
 
     private String s3(AccessKey signer, String method, String target, String body, String... headers) throws Exception {
-        URI uri = URI.create(S3Fixture.endpoint() + "/" + volume + target);
+        return signed(
+                AwsBasicCredentials.create(signer.id(), signer.secret()), "s3", method, volume + target, body, headers);
+    }
+
+    /** Sends a request to a service at the port of S3. The target follows the first slash. */
+    static String signed(
+            AwsCredentials signer, String service, String method, String target, String body, String... headers)
+            throws Exception {
+        URI uri = URI.create(S3Fixture.endpoint() + "/" + target);
         SdkHttpRequest.Builder unsigned =
                 SdkHttpRequest.builder().method(SdkHttpMethod.fromValue(method)).uri(uri);
         for (int i = 0; i < headers.length; i += 2) {
@@ -254,10 +293,10 @@ final class SecretsScene implements AutoCloseable {
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(uri).method(method, HttpRequest.BodyPublishers.ofString(body));
         AwsV4HttpSigner.create()
-                .sign(each -> each.identity(AwsBasicCredentials.create(signer.id(), signer.secret()))
+                .sign(each -> each.identity(signer)
                         .request(unsigned.build())
                         .payload(ContentStreamProvider.fromUtf8String(body))
-                        .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "s3")
+                        .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, service)
                         .putProperty(AwsV4HttpSigner.REGION_NAME, "us-east-1"))
                 .request()
                 .forEachHeader((name, values) -> {
@@ -281,7 +320,7 @@ final class SecretsScene implements AutoCloseable {
     @Override
     public void close() throws Exception {
         receiver.stop(0);
-        change(spec -> spec.policy(null));
+        change(volume, spec -> spec.policy(null));
         must(s3(TestUsers.ADMIN, "PUT", "?notification", "<NotificationConfiguration/>"));
         String webhooks = "/changes/" + volume + "/webhooks";
         for (String name : RestClient.json(admin.send("GET", webhooks, null)).findValuesAsText("name")) {
@@ -293,5 +332,6 @@ final class SecretsScene implements AutoCloseable {
         admin.send("DELETE", "/storage/notification-targets/out-a", null);
         admin.send("DELETE", "/storage/notification-targets/out-b", null);
         S3Fixture.users().delete(user);
+        S3Fixture.users().delete(SECOND_GROUP);
     }
 }

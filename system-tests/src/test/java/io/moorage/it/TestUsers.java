@@ -25,6 +25,7 @@ public final class TestUsers implements Users {
     public static final AccessKey ADMIN = key("admin", ClusterRole.ADMIN, List.of(), List.of());
 
     private final Map<String, AccessKey> keys = new ConcurrentHashMap<>(Map.of(ADMIN.id(), ADMIN));
+    private final Map<String, Integer> deletions = new ConcurrentHashMap<>();
 
     /** Returns the header Authorization for a key. */
     public static String basic(AccessKey key) {
@@ -61,7 +62,7 @@ public final class TestUsers implements Users {
     @Override
     public List<User> of(List<Subject> subjects) {
         return all().stream()
-                .filter(user -> !user.suspended() && !Collections.disjoint(user.subjects(), subjects))
+                .filter(user -> !Collections.disjoint(user.subjects(), subjects))
                 .toList();
     }
 
@@ -89,6 +90,20 @@ public final class TestUsers implements Users {
     }
 
     private AccessKey limit(AccessKey key, RateLimits limits) {
+        return store(key, limits, Instant.EPOCH);
+    }
+
+    /** Gives a user a key with another id, and ends the former key at once. */
+    void replaceKey(String name, boolean isRevocation) {
+        User user = byName(name).orElseThrow();
+        keys.remove(user.accessKeyId());
+        store(
+                new AccessKey(user.accessKeyId() + "X", "replaced", user),
+                user.rateLimits(),
+                isRevocation ? Instant.now() : user.keysRevoked());
+    }
+
+    private AccessKey store(AccessKey key, RateLimits limits, Instant keysRevoked) {
         User user = key.user();
         AccessKey limited = new AccessKey(
                 key.id(),
@@ -96,25 +111,26 @@ public final class TestUsers implements Users {
                 new User(
                         user.name(),
                         key.id(),
-                        false,
+                        user.suspended(),
                         user.clusterRole(),
                         user.grants(),
                         user.subjects(),
                         user.created(),
-                        limits));
+                        limits,
+                        user.name() + "/" + deletions.getOrDefault(user.name(), 0),
+                        keysRevoked));
         keys.put(key.id(), limited);
         return limited;
     }
 
     /** Creates or replaces a user whom tokens with these subjects sign in as. */
     public AccessKey add(String name, ClusterRole role, List<AccessGrant> grants, List<Subject> subjects) {
-        AccessKey key = key(name, role, grants, subjects);
-        keys.put(key.id(), key);
-        return key;
+        return limit(key(name, role, grants, subjects), RateLimits.NONE);
     }
 
     @Override
     public boolean delete(String name) {
+        deletions.merge(name, 1, Integer::sum);
         return keys.values().removeIf(key -> key.user().name().equals(name));
     }
 

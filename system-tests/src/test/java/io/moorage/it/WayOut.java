@@ -194,7 +194,7 @@ record WayOut(String name, Reach reach, Access grant, String needs, String gives
         return "/changes/" + s.volume;
     }
 
-    private static String found(String text, String pattern) {
+    static String found(String text, String pattern) {
         return Pattern.compile(pattern)
                 .matcher(text)
                 .results()
@@ -210,22 +210,22 @@ record WayOut(String name, Reach reach, Access grant, String needs, String gives
                 .pollDelay(Duration.ZERO)
                 .until(() -> s.prepared.containsKey("refused " + name)
                         || s.received.getOrDefault(name, "").contains("late-last")
-                        || isPaused(s, name));
+                        || isPaused(s.admin, s.volume, name));
         return s.received.getOrDefault(name, "");
     }
 
-    private static boolean isPaused(SecretsScene s, String name) throws Exception {
-        return RestClient.json(s.admin.send("GET", changes(s) + "/webhooks", null))
+    static boolean isPaused(RestClient admin, String volume, String name) throws Exception {
+        return RestClient.json(admin.send("GET", "/changes/" + volume + "/webhooks", null))
                         .path("items")
                         .valueStream()
                         .anyMatch(item -> item.path("name").asText().equals(name)
                                 && item.path("lastError").asText().contains("may read"))
-                && RestClient.text(s.admin.send("GET", "/storage/health", null))
-                        .contains("volume " + s.volume + ": webhook " + name);
+                && RestClient.text(admin.send("GET", "/storage/health", null))
+                        .contains("volume " + volume + ": webhook " + name);
     }
 
     private static String watch(SecretsScene s, String d) throws Exception {
-        HttpRequest request = new RestClient(S3Fixture.api().toString(), TestUsers.basic(s.key))
+        HttpRequest request = new RestClient(S3Fixture.api().toString(), s.authorization)
                 .request(changes(s) + "?since=oldest&prefix=" + d)
                 .header("Accept", "text/event-stream")
                 .build();

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 import net.jqwik.api.EdgeCasesMode;
@@ -51,14 +52,17 @@ class WaysOutProperties {
             S3 PUT /.bucket./.key.[?]renameObject, POST ~/replication""";
 
     private static AutoCloseable cluster;
+    private static StaffIssuer issuer;
 
     @BeforeContainer
-    static void start() {
+    static void start() throws Exception {
         cluster = S3Fixture.borrow();
+        issuer = new StaffIssuer();
     }
 
     @AfterContainer
     static void stop() throws Exception {
+        issuer.close();
         cluster.close();
     }
 
@@ -88,7 +92,7 @@ class WaysOutProperties {
 
     @Property(tries = 2, seed = "17", shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
     void everyWayOutAgreesWithThePlainReads(@ForAll long seed) throws Exception {
-        try (SecretsScene scene = new SecretsScene(seed)) {
+        try (SecretsScene scene = new SecretsScene(seed, seed % 2 == 0 ? Optional.of(issuer) : Optional.empty())) {
             WayOut.prepare(scene);
             Set<Secret> allowed = new HashSet<>();
             for (Secret secret : scene.secrets) {

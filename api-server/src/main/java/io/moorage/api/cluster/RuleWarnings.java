@@ -7,14 +7,15 @@ import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.User;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.KeyPrefixes;
+import io.moorage.protocol.SubjectNames;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
-/** Lists the stored grants and rules of a cluster that match nothing, and the webhooks that they have paused. Thread-safe. */
+/** Lists the stored grants, subjects and rules of a cluster that match nothing, its unusable issuers and its paused webhooks. Thread-safe. */
 @NullMarked
-record RuleWarnings(Users users, Policies policies, Supplier<List<String>> pausedWebhooks) {
+record RuleWarnings(Users users, Policies policies, Supplier<List<String>> idleIssuersAndWebhooks) {
 
     private static final int MAX_WARNINGS = 100;
 
@@ -24,8 +25,10 @@ record RuleWarnings(Users users, Policies policies, Supplier<List<String>> pause
             List<User> all = users.all();
             List<String> names = all.stream().map(User::name).toList();
             Stream<String> ofUsers = all.stream()
-                    .flatMap(user -> user.grants().stream()
-                            .flatMap(grant -> check(grant, volumes))
+                    .flatMap(user -> Stream.concat(
+                                    user.grants().stream().flatMap(grant -> check(grant, volumes)),
+                                    user.subjects().stream()
+                                            .flatMap(subject -> SubjectNames.findWildcard(subject.name()).stream()))
                             .map(warning -> "user " + user.name() + ": " + warning));
             Stream<String> ofVolumes = volumes.stream()
                     .flatMap(volume -> policies.warnings(volume, names).stream()
@@ -40,7 +43,7 @@ record RuleWarnings(Users users, Policies policies, Supplier<List<String>> pause
 
     private List<String> ofWebhooks() {
         try {
-            return pausedWebhooks.get();
+            return idleIssuersAndWebhooks.get();
         } catch (MoorageException e) {
             return List.of("the webhooks, whose state is not known: " + e.getMessage());
         }

@@ -10,6 +10,7 @@ public abstract class HttpError extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final int status;
+    private Throwable cause;
     private final transient Map<String, String> headers = new LinkedHashMap<>();
 
     /** @param message for the client: what is wrong, with which value, and what helps */
@@ -20,6 +21,16 @@ public abstract class HttpError extends RuntimeException {
 
     public final int status() {
         return status;
+    }
+
+    /** Replaces {@link #initCause}, which an exception without a stack trace refuses. */
+    public final synchronized void setCause(Throwable cause) {
+        this.cause = cause;
+    }
+
+    @Override
+    public final synchronized Throwable getCause() {
+        return cause;
     }
 
     /** Response headers, in the order in which they were added. */

@@ -1,6 +1,7 @@
 package io.moorage.api.feed;
 
 import io.moorage.api.kv.ChangeJson;
+import io.moorage.api.security.Principal;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.SystemRecords.Versioned;
 import io.moorage.api.volumes.VolumeAccess;
@@ -47,9 +48,9 @@ public final class Notifications {
     /**
      * Replaces the rules of a volume. A new target gets the changes from now on; one that stays loses none.
      *
-     * @param owners users for whom the changes are read
+     * @param creator for whom the changes are read
      */
-    public void replace(String volume, List<NotificationRule> rules, List<String> owners) {
+    public void replace(String volume, List<NotificationRule> rules, Principal creator) {
         String prefix = prefix(volume);
         Map<String, List<NotificationRule>> byRecord =
                 rules.stream().collect(Collectors.groupingBy(rule -> prefix + rule.target()));
@@ -66,7 +67,7 @@ public final class Notifications {
                     "",
                     Webhook.S3,
                     present.map(found -> found.value().start()).orElse(now),
-                    owners,
+                    creator,
                     own);
             if (!webhooks.put(name, webhook, present.map(Versioned::version).orElse(0L))) {
                 throw new MoorageException(

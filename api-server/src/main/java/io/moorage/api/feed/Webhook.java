@@ -1,8 +1,12 @@
 package io.moorage.api.feed;
 
+import io.moorage.api.security.Principal;
+import io.moorage.api.security.SignIn;
+import io.moorage.api.users.Users.User;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.client.VolumeRef;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -17,6 +21,7 @@ import java.util.function.Function;
  * @param owners users for whom the changes are read: they must still have the right at each delivery. Null in records of versions
  *     before 0.2, which had no users
  * @param rules of S3's notifications, whose target has the URL and the secret; none for other webhooks
+ * @param author null in a record of an earlier release, until {@link WebhookDelivery} has seen it
  */
 record Webhook(
         String url,
@@ -25,7 +30,15 @@ record Webhook(
         String format,
         String start,
         List<String> owners,
-        List<NotificationRule> rules) {
+        List<NotificationRule> rules,
+        Author author) {
+    /** Who has created a webhook, and when, in seconds since 1970. */
+    record Author(SignIn signIn, long epochSeconds) {
+        static Author now(SignIn signIn) {
+            return new Author(signIn, Instant.now().getEpochSecond());
+        }
+    }
+
     /** Prefix of these records; see {@link io.moorage.api.volumes.SystemRecords}. */
     static final String RECORDS = "feeds/webhooks/";
 
@@ -37,8 +50,33 @@ record Webhook(
         rules = rules == null ? List.of() : List.copyOf(rules);
     }
 
-    Webhook(String url, String secret, String prefix, String format, String start, List<String> owners) {
-        this(url, secret, prefix, format, start, owners, List.of());
+    Webhook(
+            String url,
+            String secret,
+            String prefix,
+            String format,
+            String start,
+            Principal creator,
+            List<NotificationRule> rules) {
+        this(
+                url,
+                secret,
+                prefix,
+                format,
+                start,
+                creator.users().stream().map(User::name).toList(),
+                rules,
+                Author.now(creator.signIn()));
+    }
+
+    Webhook withAuthor(Author known) {
+        return new Webhook(url, secret, prefix, format, start, owners, rules, known);
+    }
+
+    boolean belongsTo(Principal principal) {
+        return principal.users().stream()
+                .anyMatch(user -> owners.contains(user.name())
+                        && (author == null || author.signIn().includes(user)));
     }
 
     /** Returns the volume that the name of a record belongs to; empty if that volume is gone. */

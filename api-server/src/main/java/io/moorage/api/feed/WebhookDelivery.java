@@ -188,12 +188,21 @@ public final class WebhookDelivery implements AutoCloseable {
         if (found.isEmpty() || volume.isEmpty()) {
             return -1;
         }
-        String owner = String.join(",", found.get().value().owners());
+        Webhook webhook = found.get().value();
+        if (webhook.author() == null) {
+            // Keeps a later user of the same name from inheriting the webhook of an earlier release.
+            webhooks.put(
+                    name,
+                    webhook.withAuthor(rights.authorOf(webhook)),
+                    found.get().version());
+            return IDLE_MS;
+        }
+        String owner = String.join(",", webhook.owners());
         if (!threads.tryAcquire(owner, 1)) {
             return Math.max(IDLE_MS, lastBackoff);
         }
         try {
-            return deliver(name, volume.get(), found.get().value(), lastBackoff);
+            return deliver(name, volume.get(), webhook, lastBackoff);
         } finally {
             threads.release(owner, 1);
         }
@@ -216,7 +225,7 @@ public final class WebhookDelivery implements AutoCloseable {
                             + "'; create it, or change the bucket's notifications");
         }
         Authorizer owners = rights.ofOwners(webhook, receiver.get().url());
-        Optional<String> refusal = WebhookRights.refusal(owners, webhook, path[0]);
+        Optional<String> refusal = rights.refusal(owners, webhook, path[0]);
         if (refusal.isPresent()) {
             return pause(name, progress, version, refusal.get());
         }

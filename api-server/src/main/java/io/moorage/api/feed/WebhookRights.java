@@ -6,8 +6,8 @@ import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.security.ConditionKeys;
 import io.moorage.api.security.Principal;
-import io.moorage.api.users.Users;
-import io.moorage.api.users.Users.User;
+import io.moorage.api.security.token.InvalidTokenException;
+import io.moorage.api.security.token.SignIns;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.protocol.v1.Consistency;
@@ -21,29 +21,42 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Decides whether a webhook may deliver. A delivery acts as the webhook's owners, with their present rights. Its transport is secure if the
- * receiver's URL is https. Thread-safe.
+ * Decides whether a webhook may deliver. A delivery acts as the webhook's owners, while the sign-in of its author is valid.
+ * Its transport is secure if the receiver's URL is https. Thread-safe.
  */
 @NullMarked
 public final class WebhookRights {
     private static final Duration STATUS_DEADLINE = Duration.ofSeconds(2);
 
     private final VolumeAccess volumes;
-    private final Users users;
+    private final SignIns signIns;
     private final Policies policies;
 
-    public WebhookRights(VolumeAccess volumes, Users users, Policies policies) {
+    public WebhookRights(VolumeAccess volumes, SignIns signIns, Policies policies) {
         this.volumes = volumes;
-        this.users = users;
+        this.signIns = signIns;
         this.policies = policies;
     }
 
+    /** Returns the author of a webhook. That of an earlier release's record stands for the users that have the owners' names now. */
+    Webhook.Author authorOf(Webhook webhook) {
+        return webhook.author() == null
+                ? Webhook.Author.now(signIns.ofPresentUsers(webhook.owners()))
+                : webhook.author();
+    }
+
+    private Principal resume(Webhook webhook) throws InvalidTokenException {
+        Webhook.Author author = authorOf(webhook);
+        return signIns.resumeLasting(author.signIn(), webhook.owners(), Instant.ofEpochSecond(author.epochSeconds()));
+    }
+
+    /** Without users there are no grants, and only a grant opens the change feed. */
     private Principal principalOf(Webhook webhook) {
-        List<User> owners = webhook.owners().stream()
-                .flatMap(owner -> users.byName(owner).stream())
-                .filter(owner -> !owner.suspended())
-                .toList();
-        return new Principal(String.join(",", webhook.owners()), "webhook", owners);
+        try {
+            return resume(webhook);
+        } catch (InvalidTokenException e) {
+            return Principal.ANONYMOUS;
+        }
     }
 
     Authorizer ofOwners(Webhook webhook, String receiverUrl) {
@@ -57,14 +70,20 @@ public final class WebhookRights {
     }
 
     /** Says why the owners may not read the changes that the webhook delivers; empty if they may. */
-    static Optional<String> refusal(Authorizer owners, Webhook webhook, String volume) {
+    Optional<String> refusal(Authorizer owners, Webhook webhook, String volume) {
+        String start = "none of its owners " + webhook.owners() + " may read the changes (";
+        try {
+            resume(webhook);
+        } catch (InvalidTokenException e) {
+            return Optional.of(start + e.getMessage() + "): delete the webhook, or create it anew as a user who may");
+        }
         return webhook.prefixes().stream()
                 .flatMap(prefix -> Stream.of(Permission.READ, Permission.LIST)
                         .map(needed -> owners.decide(needed, Scope.below(volume, prefix))))
                 .filter(decision -> !decision.allowed())
                 .findFirst()
                 .map(
-                        denial -> "none of its owners " + webhook.owners() + " may read the changes (" + denial.rule()
+                        denial -> start + denial.rule()
                                 + "): give an owner the grant and exempt that user from each Deny, or create the webhook anew as a user who may");
     }
 

@@ -7,7 +7,6 @@ import io.moorage.api.kv.ChangeJson;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
-import io.moorage.api.users.Users.User;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.SystemRecords.Versioned;
@@ -68,7 +67,8 @@ public final class WebhooksApi {
                 keys,
                 format,
                 start.map(Position::toString).orElse(null),
-                callers(exchange));
+                exchange.authorizer().principal(),
+                List.of());
         webhooks.checkRoom(
                 volume, MAX_PER_VOLUME, "webhooks", other -> !Collections.disjoint(other.owners(), webhook.owners()));
         if (!webhooks.put(SystemRecords.prefixOf(volume) + CursorsApi.name(exchange), webhook, 0)) {
@@ -99,19 +99,12 @@ public final class WebhooksApi {
     public void delete(HttpExchange exchange) throws IOException {
         String name = recordName(exchange);
         Webhook webhook = find(exchange);
-        if (Collections.disjoint(callers(exchange), webhook.owners())) {
+        if (!webhook.belongsTo(exchange.authorizer().principal())) {
             exchange.authorizer().check(Permission.MANAGE, Scope.below(exchange.pathParam("volume"), webhook.prefix()));
         }
         webhooks.delete(name);
         progress.delete(name);
         exchange.context().status(204);
-    }
-
-    /** Returns the names of the users that the sender has signed in as. */
-    private static List<String> callers(HttpExchange exchange) {
-        return exchange.authorizer().principal().users().stream()
-                .map(User::name)
-                .toList();
     }
 
     /** Finds a webhook that the sender may see; the others do not exist for it. */
@@ -128,8 +121,7 @@ public final class WebhooksApi {
         Authorizer authorizer = exchange.authorizer();
         return authorizer.allows(Permission.READ, scope)
                 || authorizer.allows(Permission.MANAGE, scope)
-                || authorizer.principal().sessionPolicy().isEmpty()
-                        && !Collections.disjoint(callers(exchange), webhook.owners());
+                || authorizer.principal().sessionPolicy().isEmpty() && webhook.belongsTo(authorizer.principal());
     }
 
     private Webhook.Progress progress(String name) {

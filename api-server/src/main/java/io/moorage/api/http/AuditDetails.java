@@ -1,5 +1,6 @@
 package io.moorage.api.http;
 
+import io.moorage.api.security.SignIn;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -19,9 +20,15 @@ public final class AuditDetails {
     String source = "";
     String target = "";
     boolean isIncomplete;
+    SignIn refused = SignIn.NONE;
 
     /** 0: that of the response. */
     int status;
+
+    /** Names the owner of a genuine credential that gives no access, so that the request has no principal. */
+    public void setRefused(SignIn signIn) {
+        refused = signIn;
+    }
 
     /** Names the operation of a route that has several, such as "move". */
     public void setOperation(String name) {

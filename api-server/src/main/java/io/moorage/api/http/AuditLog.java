@@ -16,6 +16,7 @@ import io.javalin.http.Context;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Principal;
+import io.moorage.api.security.SignIn;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -194,6 +195,9 @@ public final class AuditLog {
         appendField(json, "time", Instant.now().toString(), maxBytes);
         appendField(json, "request", exchange.requestId(), maxBytes);
         appendField(json, "user", principal.name(), maxBytes);
+        SignIn signIn = principal.isAnonymous() ? details.refused : principal.signIn();
+        appendField(json, "person", signIn.usedToken() ? signIn.name() : principal.name(), maxBytes);
+        appendIfPresent(json, "issuer", signIn.issuer(), maxBytes);
         appendField(json, "credential", principal.credential(), maxBytes);
         appendField(json, "address", exchange.client().address(), maxBytes);
         appendField(json, "action", line.action, maxBytes);

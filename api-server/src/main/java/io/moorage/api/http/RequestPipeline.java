@@ -14,6 +14,7 @@ import io.moorage.api.limits.RequestAllowance;
 import io.moorage.api.limits.RequestAllowance.Outcome;
 import io.moorage.api.limits.RequestSlots;
 import io.moorage.api.limits.TrafficMeter;
+import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SharedLimit;
@@ -210,6 +211,9 @@ public final class RequestPipeline {
                     exchange,
                     frontEnd.rateLimited(Reasons.of(e)).header("Retry-After", Long.toString(e.retryAfterSeconds())));
         } catch (HttpError e) {
+            if (e.getCause() instanceof InvalidTokenException refusal) {
+                exchange.audit().setRefused(refusal.signIn());
+            }
             answer(exchange, e);
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_INTERNAL) {

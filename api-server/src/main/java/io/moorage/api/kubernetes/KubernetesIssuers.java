@@ -88,16 +88,21 @@ final class KubernetesIssuers {
                 cluster.get().map(found -> found.getSpec().api().oidc()).orElse(List.of())) {
             Optional<String> ca =
                     issuer.caConfigMap() == null ? Optional.of("") : certificates.get(issuer.caConfigMap());
-            ca.ifPresent(pem -> issuers.add(new OidcIssuer(
+            issuers.add(new OidcIssuer(
                     issuer.issuer(),
                     issuer.audience(),
                     issuer.usernameClaim(),
                     issuer.groupsClaim(),
                     issuer.prefix(),
-                    pem,
+                    ca.orElse(""),
                     issuer.clientSecretRef() == null
                             ? ""
-                            : issuer.clientSecretRef().name())));
+                            : issuer.clientSecretRef().name(),
+                    ca.isPresent()
+                            ? ""
+                            : "issuer '" + issuer.issuer() + "' is not trusted, because its caConfigMap '"
+                                    + issuer.caConfigMap() + "' is missing or unreadable, or has no entry " + CA_ENTRY
+                                    + "; create that ConfigMap, or correct its name in spec.api.oidc"));
         }
         return issuers;
     }

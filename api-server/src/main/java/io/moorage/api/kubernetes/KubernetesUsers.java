@@ -27,12 +27,15 @@ import io.moorage.protocol.v1.ErrorCode;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
-import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -53,10 +56,13 @@ public final class KubernetesUsers implements Users, AutoCloseable {
     private static final Duration SECRET_WAIT = Duration.ofSeconds(10);
     private static final long POLL_MS = 100;
 
+    /** An access key, and the state of its StorageUser from which it was read. */
+    private record FreshKey(AccessKey key, StorageUser source) {}
+
     private final KubernetesConnection kubernetes;
     private final KubernetesErrors errors = new KubernetesErrors();
     private final SharedIndexInformer<StorageUser> users;
-    private final Cache<String, AccessKey> fresh =
+    private final Cache<String, FreshKey> fresh =
             Caffeine.newBuilder().expireAfterWrite(MAX_AGE).maximumSize(10_000).build();
     /** Running reads of Secrets by access key id. All requests of a busy key miss {@link #fresh} at the same moment. */
     private final Map<String, FutureTask<Optional<Secret>>> reading = new ConcurrentHashMap<>();
@@ -85,19 +91,11 @@ public final class KubernetesUsers implements Users, AutoCloseable {
 
     @Override
     public Optional<AccessKey> find(String accessKeyId) {
-        AccessKey cached = fresh.getIfPresent(accessKeyId);
-        if (cached != null && isStillListed(cached)) {
-            return Optional.of(cached);
+        FreshKey cached = fresh.getIfPresent(accessKeyId);
+        if (cached != null && isCurrent(cached)) {
+            return Optional.of(cached.key());
         }
-        if (!users.hasSynced()) {
-            throw new MoorageException(
-                    ErrorCode.ERROR_CODE_UNAVAILABLE,
-                    "the users are not known yet: the Kubernetes API has not answered since this server started",
-                    0,
-                    false,
-                    Duration.ofSeconds(1),
-                    null);
-        }
+        checkSynced();
         Optional<StorageUser> owner = storageUsers().stream()
                 .filter(user -> hasKey(user, accessKeyId))
                 // Two users may import the same key at the same moment. All servers choose the same one.
@@ -111,7 +109,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                     sharedSecret(owner.get(), accessKeyId).flatMap(secret -> key(owner.get(), secret, accessKeyId));
             found.ifPresentOrElse(
                     key -> {
-                        fresh.put(accessKeyId, key);
+                        fresh.put(accessKeyId, new FreshKey(key, owner.get()));
                         known.put(accessKeyId, key);
                     },
                     () -> known.invalidate(accessKeyId));
@@ -127,21 +125,41 @@ public final class KubernetesUsers implements Users, AutoCloseable {
         }
     }
 
-    /** Lets a revoked key end with the watch's event, not with the cache's entry. */
-    private boolean isStillListed(AccessKey key) {
-        StorageUser user = users.getStore()
-                .getByKey(kubernetes.namespace() + "/" + key.user().name());
-        return user != null && hasKey(user, key.id());
+    private void checkSynced() {
+        if (!users.hasSynced()) {
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_UNAVAILABLE,
+                    "the users are not known yet: the Kubernetes API has not answered since this server started",
+                    0,
+                    false,
+                    Duration.ofSeconds(1),
+                    null);
+        }
+    }
+
+    /** Lets a change of the user take effect with the watch's event, not when the cache's entry expires. */
+    private boolean isCurrent(FreshKey cached) {
+        StorageUser user = watched(cached.key().user().name());
+        return user != null
+                && Objects.equals(
+                        user.getMetadata().getResourceVersion(),
+                        cached.source().getMetadata().getResourceVersion())
+                && hasKey(user, cached.key().id());
+    }
+
+    /** Returns null if the namespace has no such user. */
+    private StorageUser watched(String name) {
+        return users.getStore().getByKey(kubernetes.namespace() + "/" + name);
     }
 
     private List<StorageUser> storageUsers() {
-        return users.getStore().list().stream()
-                .filter(user -> user.getSpec() != null
-                        && user.getSpec().clusterRef() != null
-                        && kubernetes
-                                .cluster()
-                                .equals(user.getSpec().clusterRef().name()))
-                .toList();
+        return users.getStore().list().stream().filter(this::isOfCluster).toList();
+    }
+
+    private boolean isOfCluster(StorageUser user) {
+        return user.getSpec() != null
+                && user.getSpec().clusterRef() != null
+                && kubernetes.cluster().equals(user.getSpec().clusterRef().name());
     }
 
     /** Whether a user has an access key. After a rotation, the former key stays valid until its expiration time. */
@@ -219,7 +237,17 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                         .map(subject -> subject(subject, user.getMetadata().getNamespace()))
                         .toList(),
                 created == null ? Instant.EPOCH : Instant.parse(created),
-                RateLimitSpecs.limits(user.getSpec().rateLimits()));
+                RateLimitSpecs.limits(user.getSpec().rateLimits()),
+                incarnation(user),
+                user.getStatus() == null || user.getStatus().revocationTime() == null
+                        ? Instant.EPOCH
+                        : Instant.parse(user.getStatus().revocationTime()));
+    }
+
+    /** Returns the last 48 bits of the UID, which are random. A user that is restored from a backup of Kubernetes stays the same. */
+    private static String incarnation(StorageUser user) {
+        String uid = StorageUser.recordedUid(user).orElse(user.getMetadata().getUid());
+        return uid.substring(uid.lastIndexOf('-') + 1);
     }
 
     private static ClusterRole role(StorageUser.ClusterRole role) {
@@ -254,18 +282,27 @@ public final class KubernetesUsers implements Users, AutoCloseable {
 
     @Override
     public Optional<User> byName(String name) {
-        return storageUsers().stream()
-                .filter(user -> user.getMetadata().getName().equals(name)
-                        && user.getMetadata().getDeletionTimestamp() == null)
-                .findFirst()
+        checkSynced();
+        return Optional.ofNullable(watched(name))
+                .filter(user -> isOfCluster(user) && !user.isMarkedForDeletion())
                 .map(KubernetesUsers::user);
     }
 
     @Override
     public List<User> of(List<Subject> subjects) {
-        return all().stream()
-                .filter(user -> !user.suspended() && !Collections.disjoint(user.subjects(), subjects))
-                .toList();
+        checkSynced();
+        Set<Subject> wanted = new HashSet<>(subjects);
+        List<User> listing = new ArrayList<>();
+        for (StorageUser user : storageUsers()) {
+            for (StorageUser.Subject listed : user.getSpec().subjects()) {
+                if (wanted.contains(subject(listed, kubernetes.namespace())) && !user.isMarkedForDeletion()) {
+                    listing.add(user(user));
+                    break;
+                }
+            }
+        }
+        listing.sort(Comparator.comparing(User::name));
+        return listing;
     }
 
     /** Creates a StorageUser, and waits up to 10 s until the operator has created its access key. */

@@ -175,6 +175,7 @@ public final class RaftApi {
                     "timeout",
                     "index " + index + " was not committed within " + timeoutMs + " ms: " + e.getMessage());
         }
+        exchange.authorizer().renew();
         respond(exchange, kv, index);
     }
 

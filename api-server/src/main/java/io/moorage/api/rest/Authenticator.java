@@ -9,18 +9,15 @@ import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.security.FailedLogins;
 import io.moorage.api.security.Principal;
 import io.moorage.api.security.token.InvalidTokenException;
+import io.moorage.api.security.token.SignIns;
 import io.moorage.api.security.token.TokenVerifier;
-import io.moorage.api.security.token.TokenVerifier.Identity;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessKey;
-import io.moorage.api.users.Users.User;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Instant;
 import java.util.Base64;
-import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /**
  * Identifies the senders of requests to the JSON APIs, by the header Authorization:
@@ -41,12 +38,14 @@ public final class Authenticator {
     private final Users users;
     private final SignatureV4Verifier signatures;
     private final TokenVerifier tokens;
+    private final SignIns signIns;
     private final FailedLogins failures;
 
     public Authenticator(Users users, SignatureV4Verifier signatures, TokenVerifier tokens, FailedLogins failures) {
         this.users = users;
         this.signatures = signatures;
         this.tokens = tokens;
+        this.signIns = new SignIns(users, tokens::issuers);
         this.failures = failures;
     }
 
@@ -111,38 +110,20 @@ public final class Authenticator {
     }
 
     /** Finds an access key, unless its user is suspended. */
-    public Optional<AccessKey> findActive(String id) {
+    private Optional<AccessKey> findActive(String id) {
         return users.find(id).filter(found -> !found.user().suspended());
     }
 
     private Principal byToken(String token) {
         try {
-            return principalOf(tokens.verify(token));
+            return signIns.begin(tokens.verify(token));
         } catch (InvalidTokenException e) {
-            throw unauthenticated(e.getMessage());
+            throw e.answeredBy(unauthenticated(e.getMessage()));
         }
     }
 
-    /**
-     * Returns the users that the owner of a verified token signs in as.
-     *
-     * @throws Problem 401 if there are none
-     */
-    public Principal principalOf(Identity identity) {
-        List<User> signedIn = users.of(identity.subjects());
-        if (signedIn.isEmpty()) {
-            boolean lacksGroups =
-                    identity.subjects().stream().allMatch(subject -> subject.kind() == Users.Subject.Kind.USER);
-            throw unauthenticated("the token is valid, but no StorageUser lists '" + identity.name()
-                    + "' or one of its groups in spec.subjects"
-                    + (lacksGroups ? "; the issuer has named no groups, so check groupsClaim in spec.api.oidc" : ""));
-        }
-        // Bucket policies match names of StorageUsers, so the name at the issuer is not used: it could equal that of
-        // another StorageUser.
-        return new Principal(
-                signedIn.stream().map(User::name).collect(Collectors.joining(",")),
-                "token of " + identity.name() + " by " + identity.issuer(),
-                signedIn);
+    public SignIns signIns() {
+        return signIns;
     }
 
     private Principal bySignature(HttpExchange exchange) {
@@ -156,7 +137,9 @@ public final class Authenticator {
             authentication.payload().sha256().ifPresent(exchange::setBodySha256);
             return authentication.principal();
         } catch (S3Exception e) {
-            throw e.status() == 503 ? tooManyFailures() : unauthenticated(e.getMessage());
+            Problem refusal = e.status() == 503 ? tooManyFailures() : unauthenticated(e.getMessage());
+            refusal.setCause(e.getCause());
+            throw refusal;
         }
     }
 

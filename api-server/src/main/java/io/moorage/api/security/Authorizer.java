@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -94,6 +95,7 @@ public final class Authorizer {
         /**
          * Returns empty if no statement applies.
          *
+         * @param principal acts as one user at most
          * @param conditions values of the condition keys that the request has
          */
         Optional<Decision> decide(
@@ -296,7 +298,33 @@ public final class Authorizer {
         }
         return action.isEmpty()
                 ? Optional.empty()
-                : askPolicy(action, each -> policies.decide(principal, conditions, each, scope));
+                : askPolicy(action, each -> askForEachUser(each, permission.access(), scope));
+    }
+
+    /**
+     * Asks the volume's policy about one user at a time. A Deny that names a user of the person denies to all of them. A Deny that only
+     * exempts a user leaves the person the rights of that user, and of no other.
+     */
+    private Optional<Decision> askForEachUser(String action, Access needed, Scope scope) {
+        if (principal.users().size() <= 1) {
+            return policies.decide(principal, conditions, action, scope);
+        }
+        Supplier<Map<String, String>> shared = Suppliers.memoize(conditions::get);
+        Map<Boolean, List<User>> byGrant = principal.users().stream()
+                .collect(Collectors.partitioningBy(
+                        user -> byRoleOrGrant(user, needed, scope).isPresent()));
+        Optional<Decision> denial = Optional.empty();
+        for (boolean hasGrant : List.of(true, false)) {
+            for (User user : byGrant.get(hasGrant)) {
+                Optional<Decision> decision = policies.decide(principal.actingAs(List.of(user)), shared, action, scope);
+                if (decision.isPresent() && !decision.get().allowed()) {
+                    denial = decision;
+                } else if (hasGrant || (decision.isPresent() && !needsGrants)) {
+                    return decision;
+                }
+            }
+        }
+        return denial;
     }
 
     /** Whether the session policy, if there is one, allows an IAM action. An earlier state also needs the action for versions. */
@@ -394,15 +422,19 @@ public final class Authorizer {
 
     /** For a request that a grant allows, and that does what an IAM action stands for. @throws Problem 403 if a policy denies that action */
     public void checkNotDenied(String action, Scope scope) {
-        Permission permission = new Permission(action, Access.ADMIN);
+        Permission permission = implied(action);
         byPolicies(permission, scope).filter(decision -> !decision.allowed()).ifPresent(decision -> {
             throw denial(permission, scope, remember(decision, scope.toString()));
         });
     }
 
+    private static Permission implied(String action) {
+        return new Permission(action, action.startsWith(Permission.LIST.action()) ? Access.READ_ONLY : Access.ADMIN);
+    }
+
     /** Whether {@link #checkNotDenied} would refuse. */
     public boolean isDenied(String action, Scope scope) {
-        return byPolicies(new Permission(action, Access.ADMIN), scope)
+        return byPolicies(implied(action), scope)
                 .filter(decision -> !decision.allowed())
                 .isPresent();
     }

@@ -34,7 +34,7 @@ public final class ConditionKeys {
         return context;
     }
 
-    /** Returns a modifiable map of the keys about the principal and the time. Its keys are case-insensitive. */
+    /** Returns a modifiable map of the keys about the kind of principal and the time. Its keys are case-insensitive. */
     public static Map<String, String> of(Principal principal, Instant now) {
         Map<String, String> context = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
         context.put("aws:CurrentTime", now.toString());
@@ -43,11 +43,6 @@ public final class ConditionKeys {
         context.put("s3:ResourceAccount", ACCOUNT);
         context.put("aws:PrincipalType", principal.isAnonymous() ? "Anonymous" : "User");
         context.put("aws:PrincipalAccount", principal.isAnonymous() ? "anonymous" : ACCOUNT);
-        if (!principal.isAnonymous()) {
-            context.put("aws:username", principal.name());
-            context.put("aws:userid", principal.name());
-            context.put("aws:PrincipalArn", "arn:aws:iam::" + ACCOUNT + ":user/" + principal.name());
-        }
         return context;
     }
 }

@@ -6,6 +6,7 @@ import io.moorage.api.users.Users.User;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -16,8 +17,17 @@ import java.util.stream.Stream;
  * @param users whose rights the principal has together; one, unless a token belongs to several. Their order is that of
  *     their names
  * @param sessionPolicy of temporary credentials: the principal may do only what it allows too, and has no cluster role
+ * @param signIn what everything that is derived from this request carries
+ * @param boundUsers a Deny that names one of these binds the principal. Beside {@code users}, they are the person's users that give no
+ *     rights here: suspended ones, and those that a session has not assumed
  */
-public record Principal(String name, String credential, List<User> users, Optional<Authorizer.Policies> sessionPolicy) {
+public record Principal(
+        String name,
+        String credential,
+        List<User> users,
+        Optional<Authorizer.Policies> sessionPolicy,
+        SignIn signIn,
+        List<User> boundUsers) {
     public static final Principal ANONYMOUS = new Principal("", "none", List.of());
 
     /** Begins the credential of a user who has signed in to the console. */
@@ -32,16 +42,37 @@ public record Principal(String name, String credential, List<User> users, Option
 
     /** A principal with all rights of its users. */
     public Principal(String name, String credential, List<User> users) {
-        this(name, credential, users, Optional.empty());
+        this(name, credential, users, Optional.empty(), SignIn.NONE, users);
+    }
+
+    public static Principal of(SignIn signIn, String credential, List<User> users, List<User> boundUsers) {
+        return new Principal(nameOf(users), credential, users, Optional.empty(), signIn, boundUsers);
+    }
+
+    private static String nameOf(List<User> users) {
+        return users.size() == 1
+                ? users.get(0).name()
+                : users.stream().map(User::name).collect(Collectors.joining(","));
+    }
+
+    /** Returns the same person with the rights of only some of the users. */
+    public Principal actingAs(List<User> some) {
+        return new Principal(nameOf(some), credential, some, sessionPolicy, signIn, boundUsers);
+    }
+
+    public Principal withCredential(String other) {
+        return new Principal(name, other, users, sessionPolicy, signIn, boundUsers);
     }
 
     public Principal restrictedBy(Authorizer.Policies policy) {
-        return new Principal(name, credential + " with a session policy", users, Optional.of(policy));
+        return new Principal(
+                name, credential + " with a session policy", users, Optional.of(policy), signIn, boundUsers);
     }
 
     /** A user who authenticated with an access key. */
     public static Principal ofKey(User user, String accessKeyId) {
-        return new Principal(user.name(), "access key " + accessKeyId, List.of(user));
+        List<User> only = List.of(user);
+        return of(SignIn.ofKeyId(accessKeyId, List.of(user.incarnation())), "access key " + accessKeyId, only, only);
     }
 
     public boolean isAnonymous() {

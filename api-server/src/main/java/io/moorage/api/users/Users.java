@@ -15,6 +15,8 @@ public interface Users {
      * @param accessKeyId the newest of the user's access keys
      * @param suspended whether all requests of the user are refused
      * @param subjects whose tokens sign in as this user
+     * @param incarnation a short id that differs from that of every other user, also of an earlier one with this name
+     * @param keysRevoked when the user's access keys were last revoked, in whole seconds; the epoch if never
      */
     record User(
             String name,
@@ -24,13 +26,15 @@ public interface Users {
             List<AccessGrant> grants,
             List<Subject> subjects,
             Instant created,
-            RateLimits rateLimits) {
+            RateLimits rateLimits,
+            String incarnation,
+            Instant keysRevoked) {
         public User {
             grants = List.copyOf(grants);
             subjects = List.copyOf(subjects);
         }
 
-        /** A user without rate limits. */
+        /** The first user of its name, without rate limits. */
         public User(
                 String name,
                 String accessKeyId,
@@ -39,7 +43,17 @@ public interface Users {
                 List<AccessGrant> grants,
                 List<Subject> subjects,
                 Instant created) {
-            this(name, accessKeyId, suspended, clusterRole, grants, subjects, created, RateLimits.NONE);
+            this(
+                    name,
+                    accessKeyId,
+                    suspended,
+                    clusterRole,
+                    grants,
+                    subjects,
+                    created,
+                    RateLimits.NONE,
+                    name,
+                    Instant.EPOCH);
         }
     }
 
@@ -176,7 +190,7 @@ public interface Users {
     /** Finds a user by name. Cheap: called for every request with a session, and for every delivery of a webhook. */
     Optional<User> byName(String name);
 
-    /** The users that a token signs in as: those with one of its subjects, without suspended ones, sorted by name. */
+    /** The users that list one of the subjects, including suspended ones, sorted by name. */
     List<User> of(List<Subject> subjects);
 
     /**
@@ -234,7 +248,9 @@ public interface Users {
                     grants.orElse(user.grants()),
                     subjects.orElse(user.subjects()),
                     user.created(),
-                    rateLimits.applyTo(user.rateLimits()));
+                    rateLimits.applyTo(user.rateLimits()),
+                    user.incarnation(),
+                    user.keysRevoked());
         }
     }
 

@@ -75,8 +75,11 @@ class KubernetesIssuersTest {
             // Without its CA an issuer is not trusted, rather than trusted with the CAs of the JDK.
             cluster = cluster(List.of(
                     new OidcIssuer(server.issuer().url(), "moorage-client", null, null, null, "missing", null)));
-            publish(new TestIssuer("https://kubernetes.default.svc"), kubernetes);
-            assertThatThrownBy(() -> verifier.verify(token)).isInstanceOf(InvalidTokenException.class);
+            assertThatThrownBy(() -> verifier.verify(token))
+                    .isInstanceOf(InvalidTokenException.class)
+                    .hasMessageContaining("caConfigMap 'missing'");
+            assertThat(verifier.problems()).singleElement().asString().contains(url, "caConfigMap 'missing'");
+            assertThat(new CodeFlow(verifier).issuersForPeople()).isEmpty();
         }
     }
 

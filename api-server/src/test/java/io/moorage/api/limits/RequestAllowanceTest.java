@@ -70,7 +70,9 @@ class RequestAllowanceTest implements TimeMeter {
                                     List.of(),
                                     List.of(),
                                     Instant.EPOCH,
-                                    limitsOf(name)))
+                                    limitsOf(name),
+                                    name,
+                                    Instant.EPOCH))
                             .toList()));
             allowance.chargeVolume(volume, "key", bodyLength);
             return allowance;

@@ -16,6 +16,7 @@ import io.moorage.api.s3.sts.SecurityTokenService;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.FailedLogins;
 import io.moorage.api.security.token.SessionTokens;
+import io.moorage.api.security.token.SignIns;
 import io.moorage.api.security.token.TokenVerifier;
 import io.moorage.api.security.token.UsersInMemory;
 import io.moorage.api.users.Users.ClusterRole;
@@ -82,7 +83,7 @@ class SecurityTokenServiceTest {
                 null,
                 null,
                 null);
-        sessions = new SessionTokens(keys, users);
+        sessions = new SessionTokens(keys, new SignIns(users, List::of));
         SignatureV4Verifier signatures = new SignatureV4Verifier(users::find, new FailedLogins(), sessions);
         TokenVerifier tokens =
                 new TokenVerifier(List::of, path -> cluster.documents().get(path));
@@ -93,7 +94,7 @@ class SecurityTokenServiceTest {
                 Authorizer.Policies.NONE,
                 null,
                 null,
-                new SecurityTokenService(users, tokens, sessions, signatures),
+                new SecurityTokenService(new SignIns(users, List::of), tokens, sessions, signatures),
                 config,
                 new SimpleMeterRegistry(),
                 new AtomicBoolean(),

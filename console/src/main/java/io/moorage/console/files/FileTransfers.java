@@ -1,5 +1,6 @@
 package io.moorage.console.files;
 
+import io.moorage.api.http.InternalRequest;
 import io.moorage.api.s3.bucket.ObjectKeys;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Visit;
@@ -16,15 +17,15 @@ public final class FileTransfers {
     private FileTransfers() {}
 
     public static void download(Visit visit) throws IOException {
-        download(visit, FileAddress.ofKey(visit).withState(visit.param("state")), visit.param("version"));
+        visit.api()
+                .forward(read(visit, FileAddress.ofKey(visit).withState(visit.param("state")), visit.param("version")));
     }
 
-    static void download(Visit visit, FileAddress file, String version) throws IOException {
-        visit.api()
-                .forward(visit.api()
-                        .request("GET", source(file, version))
-                        .passHeader("Range")
-                        .passHeader("If-Range"));
+    static InternalRequest read(Visit visit, FileAddress file, String version) {
+        return visit.api()
+                .request("GET", source(file, version))
+                .passHeader("Range")
+                .passHeader("If-Range");
     }
 
     /** Returns the URL that reads a file. Only REST reads moments, and only S3 reads versions. */

@@ -1,11 +1,13 @@
 package io.moorage.console.files;
 
 import io.moorage.api.errors.Problem;
+import io.moorage.api.http.CapturedResponse;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.http.InternalRequest;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Principal;
+import io.moorage.api.security.SignIn;
 import io.moorage.console.signin.Logins;
-import io.moorage.console.signin.Logins.SignInOrigin;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Outcome;
 import io.moorage.console.web.ShellLine;
@@ -13,19 +15,36 @@ import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * Links that let anyone download one file for a time. A link names its author, whose present rights decide each download. Unlike a presigned URL
- * it signs neither host nor path, so it works behind any proxy. Thread-safe.
+ * it signs neither host nor path, so it works behind any proxy.
+ *
+ * <p>Nobody tells us when an issuer blocks a person. So the link of a person gives only the content that was shared. Thread-safe.
  */
 @NullMarked
 public final class SharedLinks {
     private static final String PURPOSE = "console shared file";
+
+    /** Servers of earlier releases would ignore the ETag. They do not know this purpose, and so refuse the link. */
+    private static final String PURPOSE_WITH_ETAG = "console shared content";
+
     private static final long MAX_SECONDS = Duration.ofDays(7).toSeconds();
 
-    record SharedFile(SignInOrigin author, String volume, String path) {}
+    /** The ETag is that of S3; "" if the link gives whatever the file holds. */
+    record SharedFile(SignIn author, String volume, String path, String etag) {
+        SharedFile {
+            // The links of earlier releases lack it.
+            etag = Objects.requireNonNullElse(etag, "");
+        }
+
+        FileAddress address() {
+            return new FileAddress(volume, path, "");
+        }
+    }
 
     private final Logins logins;
 
@@ -42,12 +61,17 @@ public final class SharedLinks {
         FileFacts.get(visit, file);
         // Names the file in the audit log.
         visit.exchange().authorizer().decide(Permission.READ, file.scope());
-        SharedFile shared = new SharedFile(logins.login(visit).orElseThrow().origin(), file.volume(), file.path());
-        String link = Href.to("shared", "token", logins.seal(PURPOSE, shared, Duration.ofSeconds(seconds)));
+        SignIn person = visit.principal().signIn();
+        SharedFile shared = person.usedToken()
+                ? new SharedFile(
+                        person, file.volume(), file.path(), etag(visit.api().call(head(visit, file))))
+                : new SharedFile(logins.login(visit).orElseThrow().origin(), file.volume(), file.path(), "");
+        String purpose = person.usedToken() ? PURPOSE_WITH_ETAG : PURPOSE;
+        String link = Href.to("shared", "token", logins.seal(purpose, shared, Duration.ofSeconds(seconds)));
         return Outcome.done(
                         file.page(),
                         "Anyone with this link can download " + Words.name(file.name()) + " for " + Words.span(seconds)
-                                + ".",
+                                + (person.usedToken() ? ", unless the file changes." : "."),
                         ShellLine.of(
                                 "aws s3 presign",
                                 "s3://" + file.volume() + "/" + file.path(),
@@ -57,16 +81,41 @@ public final class SharedLinks {
     }
 
     public void download(Visit visit) throws IOException {
-        Optional<FileAddress> file = logins.unseal(PURPOSE, visit.param("token"), SharedFile.class)
-                .filter(shared -> logins.actAs(visit, shared.author(), Principal.SHARED_LINK))
-                .map(shared -> new FileAddress(shared.volume(), shared.path(), ""));
-        if (file.isEmpty() || FileFacts.find(visit, file.get()).isEmpty()) {
+        String token = visit.param("token");
+        Optional<SharedFile> link = logins.unseal(PURPOSE, token, SharedFile.class)
+                .or(() -> logins.unseal(PURPOSE_WITH_ETAG, token, SharedFile.class))
+                .filter(shared -> logins.actAs(visit, shared.author(), Principal.SHARED_LINK));
+        if (link.isEmpty() || !isStillShared(visit, link.get())) {
             throw new Problem(
                     403,
                     "forbidden",
-                    "this link has expired, or the file is no longer shared; ask its sender for a new one");
+                    "this link has expired, or the file has changed or is no longer shared; ask its sender for a new one");
         }
         visit.exchange().context().header("Cross-Origin-Resource-Policy", "cross-origin");
-        FileTransfers.download(visit, file.get(), "");
+        InternalRequest read = FileTransfers.read(visit, link.get().address(), "");
+        // The file may be replaced after the check above.
+        visit.api()
+                .forward(
+                        link.get().etag().isEmpty()
+                                ? read
+                                : read.header("If-Match", link.get().etag()));
+    }
+
+    private static boolean isStillShared(Visit visit, SharedFile shared) throws IOException {
+        return shared.etag().isEmpty()
+                ? FileFacts.find(visit, shared.address()).isPresent()
+                : visit.api()
+                        .find(head(visit, shared.address()))
+                        .map(SharedLinks::etag)
+                        .filter(shared.etag()::equals)
+                        .isPresent();
+    }
+
+    private static InternalRequest head(Visit visit, FileAddress file) {
+        return visit.api().request("HEAD", FileTransfers.source(file, ""));
+    }
+
+    private static String etag(CapturedResponse head) {
+        return Objects.requireNonNull(head.getHeader("ETag"));
     }
 }

@@ -7,16 +7,13 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.s3.auth.PolicyRequest;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Principal;
-import io.moorage.api.security.token.TokenVerifier.Identity;
-import io.moorage.api.users.Users.AccessKey;
-import io.moorage.api.users.Users.Subject;
+import io.moorage.api.security.SignIn;
+import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.client.MoorageException;
 import io.moorage.console.web.Visit;
-import io.moorage.protocol.Hashes;
 import io.moorage.protocol.Reasons;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -24,8 +21,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Logins, as encrypted cookies that every API server can read. A cookie names how the user has signed in, not the user's rights. So a login
- * ends with its origin: when the access key is gone, no StorageUser lists its subjects any more, or the user is suspended.
+ * Logins, as encrypted cookies that every API server can read. A cookie holds the {@link SignIn}, with which the login ends.
  * {@link SignOuts} ends a single one. Thread-safe.
  */
 @NullMarked
@@ -41,26 +37,12 @@ public final class Logins {
     private static final int USUAL_COOKIE_CHARS = 3000;
 
     /**
-     * How a user has signed in: by an access key, or as subjects of an issuer.
-     *
-     * @param name id of the key, or the user's name at the issuer
-     * @param issuer "" for an access key
-     * @param secretDigest tells the key from a later one that is imported with the same id
-     */
-    public record SignInOrigin(String name, String issuer, String secretDigest, List<Subject> subjects) {
-        static SignInOrigin of(AccessKey key) {
-            return new SignInOrigin(
-                    key.id(), "", HexFormat.of().formatHex(Hashes.sha256(key.secret()), 0, 8), List.of());
-        }
-    }
-
-    /**
      * The content of the cookie.
      *
      * @param csrfToken random; it also identifies the login
      * @param signOutUrl page of the issuer that ends the session there; "" if there is none
      */
-    public record Login(SignInOrigin origin, String csrfToken, long beganMs, String signOutUrl) {}
+    public record Login(SignIn origin, String csrfToken, long beganMs, String signOutUrl) {}
 
     private final ConsoleHost host;
     private final SignOuts signOuts;
@@ -93,35 +75,22 @@ public final class Logins {
      * @param way begins the credential in the audit log
      * @return false if the user can no longer sign in that way
      */
-    public boolean actAs(Visit visit, SignInOrigin origin, String way) {
-        Optional<Principal> found =
-                principal(origin).map(user -> new Principal(user.name(), way + ", " + user.credential(), user.users()));
+    public boolean actAs(Visit visit, SignIn origin, String way) {
         HttpExchange exchange = visit.exchange();
-        found.ifPresent(user -> exchange.setAuthorizerUncharged(
-                new Authorizer(user, () -> PolicyRequest.conditions(exchange, user), host.policies())));
-        return found.isPresent();
-    }
-
-    private Optional<Principal> principal(SignInOrigin origin) {
-        if (origin.issuer().isEmpty()) {
-            return host.authenticator()
-                    .findActive(origin.name())
-                    .filter(key -> SignInOrigin.of(key).equals(origin))
-                    .map(key -> Principal.ofKey(key.user(), key.id()));
-        }
-        if (host.tokens().issuers().stream().noneMatch(issuer -> issuer.url().equals(origin.issuer()))) {
-            return Optional.empty();
-        }
         try {
-            return Optional.of(host.authenticator()
-                    .principalOf(new Identity(origin.name(), origin.issuer(), origin.subjects(), Instant.MAX)));
-        } catch (Problem e) {
-            return Optional.empty();
+            Principal found = host.authenticator().signIns().resume(origin);
+            Principal user = found.withCredential(way + ", " + found.credential());
+            exchange.setAuthorizerUncharged(
+                    new Authorizer(user, () -> PolicyRequest.conditions(exchange, user), host.policies()));
+            return true;
+        } catch (InvalidTokenException e) {
+            exchange.audit().setRefused(origin);
+            return false;
         }
     }
 
     /** Sets the cookie of a new login, with the first of the issuer's URLs for signing out that fits. */
-    void begin(Visit visit, SignInOrigin origin, Duration lifetime, List<String> signOutUrls) {
+    void begin(Visit visit, SignIn origin, Duration lifetime, List<String> signOutUrls) {
         if (!actAs(visit, origin, Principal.CONSOLE)) {
             throw new Problem(
                     401,

@@ -3,15 +3,14 @@ package io.moorage.console.signin;
 import com.google.common.collect.Comparators;
 import io.moorage.api.console.ConsoleHost;
 import io.moorage.api.errors.Problem;
+import io.moorage.api.security.SignIn;
 import io.moorage.api.security.token.CodeFlow;
 import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.api.security.token.TokenVerifier.Identity;
 import io.moorage.api.security.token.TokenVerifier.OidcIssuer;
 import io.moorage.api.users.Users.AccessKey;
-import io.moorage.api.users.Users.Subject;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.SystemRecords.Versioned;
-import io.moorage.console.signin.Logins.SignInOrigin;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.Reasons;
 import io.moorage.sdk.model.ServerSettings;
@@ -41,7 +40,7 @@ public final class SignInPage {
     public record Model(List<OidcIssuer> issuers, String next) {}
 
     /** A link is valid while the record of its user has this version. Using a link writes that record. */
-    record OneTimeLink(SignInOrigin origin, String user, long version) {}
+    record OneTimeLink(SignIn origin, String user, long version) {}
 
     record LinkUse(String time) {}
 
@@ -60,7 +59,7 @@ public final class SignInPage {
     }
 
     public void show(Visit visit) {
-        visit.render("signIn", new Model(flow.issuers(), next(visit)));
+        visit.render("signIn", new Model(flow.issuersForPeople(), next(visit)));
     }
 
     private static String next(Visit visit) {
@@ -70,14 +69,14 @@ public final class SignInPage {
     public void byKey(Visit visit) {
         AccessKey key = host.authenticator()
                 .verifyKey(visit.exchange(), visit.param("key").strip(), visit.param("secret"));
-        logins.begin(visit, SignInOrigin.of(key), Logins.MAX_AGE, List.of());
+        logins.begin(visit, SignIn.of(key), Logins.MAX_AGE, List.of());
         visit.redirect(next(visit));
     }
 
     /** Answers {@code moorage console}. The token is in the fragment, which browsers send to no server and no proxy. */
     public void createLink(Visit visit) throws IOException {
         AccessKey key = host.authenticator().verifyBasic(visit.exchange());
-        SignInOrigin origin = SignInOrigin.of(key);
+        SignIn origin = SignIn.of(key);
         logins.actAs(visit, origin, "console");
         String user = key.user().name();
         long version = linkUses.get(user).map(Versioned::version).orElse(0L);
@@ -106,7 +105,7 @@ public final class SignInPage {
                     flow.begin(visit.required("issuer"), visit.required("audience"), visit.required("callback")),
                     next(visit));
         } catch (InvalidTokenException e) {
-            throw refused(Reasons.of(e));
+            throw e.answeredBy(refused(Reasons.of(e)));
         }
     }
 
@@ -143,22 +142,16 @@ public final class SignInPage {
             begin(visit, flow.complete(pending.attempt(), visit.required("code")));
             visit.redirect(pending.next());
         } catch (InvalidTokenException e) {
-            throw refused(Reasons.of(e));
+            throw e.answeredBy(refused(Reasons.of(e)));
         }
     }
 
-    private void begin(Visit visit, CodeFlow.SignedIn signedIn) {
+    private void begin(Visit visit, CodeFlow.SignedIn signedIn) throws InvalidTokenException {
         Identity identity = signedIn.identity();
-        // A user may be in hundreds of groups, which no cookie holds.
-        List<Subject> listed = host.authenticator().principalOf(identity).users().stream()
-                .flatMap(user -> user.subjects().stream())
-                .filter(identity.subjects()::contains)
-                .distinct()
-                .toList();
         Duration left = Duration.between(Instant.now(), identity.expires());
         logins.begin(
                 visit,
-                new SignInOrigin(identity.name(), identity.issuer(), "", listed),
+                host.authenticator().signIns().begin(identity).signIn(),
                 Comparators.min(Logins.MAX_AGE, Comparators.max(MIN_TOKEN_LOGIN, left)),
                 signedIn.signOutUrls());
     }

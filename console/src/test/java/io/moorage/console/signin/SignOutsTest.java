@@ -2,8 +2,8 @@ package io.moorage.console.signin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.api.security.SignIn;
 import io.moorage.console.signin.Logins.Login;
-import io.moorage.console.signin.Logins.SignInOrigin;
 import io.moorage.console.signin.SignOuts.EndedLogins;
 import java.time.Instant;
 import java.util.List;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class SignOutsTest {
     private static Login login(int beganMs) {
-        return new Login(new SignInOrigin("key", "", "", List.of()), "token" + beganMs, beganMs, "");
+        return new Login(SignIn.ofKeyId("key", List.of()), "token" + beganMs, beganMs, "");
     }
 
     @Test

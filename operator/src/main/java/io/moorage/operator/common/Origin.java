@@ -5,11 +5,11 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.moorage.crds.MoorageResource;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 public final class Origin {
-    public static final String ANNOTATION = "moorage.io/origin";
+    public static final String ANNOTATION = MoorageResource.ORIGIN_ANNOTATION;
 
     /** How long a restored resource waits for its Secrets. A restore skips those that the operator has created in the meantime. */
     public static final Duration SECRET_PATIENCE = Duration.ofMinutes(2);
@@ -34,16 +34,17 @@ public final class Origin {
 
     /** Returns the UID that the resource had before its first restore; its present one if it is not restored. */
     public static String uid(HasMetadata resource) {
-        return recorded(resource).orElse(resource.getMetadata().getUid());
+        return MoorageResource.recordedUid(resource)
+                .orElse(resource.getMetadata().getUid());
     }
 
     /** Whether the resource, or the one from which it was restored, has stood for something before. */
     public static boolean isRecorded(HasMetadata resource) {
-        return recorded(resource).isPresent();
+        return MoorageResource.recordedUid(resource).isPresent();
     }
 
     public static boolean isRestored(HasMetadata resource) {
-        return recorded(resource)
+        return MoorageResource.recordedUid(resource)
                 .filter(uid -> !uid.equals(resource.getMetadata().getUid()))
                 .isPresent();
     }
@@ -68,7 +69,7 @@ public final class Origin {
 
     /** As {@link #record(HasMetadata, KubernetesClient)}, with more annotations in the same write. */
     public static void record(HasMetadata resource, KubernetesClient kubernetes, Map<String, String> more) {
-        if (recorded(resource).isPresent()) {
+        if (MoorageResource.recordedUid(resource).isPresent()) {
             return;
         }
         String uid = resource.getMetadata().getUid();
@@ -90,12 +91,5 @@ public final class Origin {
                     ANNOTATION,
                     e.getMessage());
         }
-    }
-
-    private static Optional<String> recorded(HasMetadata resource) {
-        String prefix = resource.getMetadata().getName() + "/";
-        return Optional.ofNullable(CustomResources.annotations(resource).get(ANNOTATION))
-                .filter(value -> value.startsWith(prefix))
-                .map(value -> value.substring(prefix.length()));
     }
 }

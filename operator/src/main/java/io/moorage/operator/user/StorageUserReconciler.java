@@ -37,6 +37,7 @@ import io.moorage.operator.common.RetryDelays;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.user.KeySecret.AccessKeyPair;
 import io.moorage.protocol.KeyPrefixes;
+import io.moorage.protocol.SubjectNames;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -284,11 +285,22 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                     .set(Moorage.READY, obstacle.isEmpty(), obstacle.orElse(works))
                     .summarizeReady(Set.of());
         }
+        Optional<Explanation> wildcard = user.getSpec().subjects().stream()
+                .flatMap(subject -> SubjectNames.findWildcard(subject.name()).stream())
+                .findFirst()
+                .map(mistake -> new Explanation("SubjectHasWildcard", mistake));
         conditions
                 .set(Moorage.PROGRESSING, obstacle.isPresent(), obstacle.orElse(StatusConditions.IDLE))
-                .set(Moorage.DEGRADED, false, "AsAsked", "the API servers enforce spec.grants and spec.suspended");
-        return builder(user)
-                .accessKeyId(keys.keys().id())
+                .set(
+                        Moorage.DEGRADED,
+                        wildcard.isPresent(),
+                        wildcard.orElse(
+                                new Explanation("AsAsked", "the API servers enforce spec.grants and spec.suspended")));
+        StorageUserStatusBuilder status = builder(user);
+        if (keys.rotation().startsWith(Moorage.REVOKE_PREFIX)) {
+            status.revocationTime(keys.created().toString());
+        }
+        return status.accessKeyId(keys.keys().id())
                 .secretRef(new Reference(secretName))
                 .rotation(keys.rotation().isEmpty() ? null : keys.rotation())
                 .rotationTime(keys.created().toString())

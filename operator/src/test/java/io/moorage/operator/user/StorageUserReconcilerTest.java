@@ -80,6 +80,18 @@ class StorageUserReconcilerTest {
         }
         assertThat(user().getStatus().formerAccessKeyId()).isNull();
         assertThat(secret("u").getData()).doesNotContainKeys("formerAccessKeyId", "formerSecretAccessKey");
+        String revoked = user().getStatus().rotationTime();
+        annotate("two");
+        await().atMost(PATIENCE).until(() -> "two".equals(user().getStatus().rotation()));
+        assertThat(user().getStatus().revocationTime()).isEqualTo(revoked);
+    }
+
+    @Test
+    void reportsAWildcardSubject() {
+        ready(spec ->
+                spec.subjects(List.of(new StorageUser.Subject(StorageUser.SubjectKind.USER, "repo:shop/*", null))));
+        assertThat(TestKubernetes.show(user().getStatus().conditions(), Moorage.DEGRADED))
+                .isEqualTo("True SubjectHasWildcard");
     }
 
     @Test

@@ -7,8 +7,8 @@ import io.moorage.api.security.Principal;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -34,26 +34,26 @@ public final class BucketPolicy {
      * @param patterns of actions in lower case, such as s3:get*; of resources, what follows "arn:aws:s3:::"
      */
     record Selection(boolean isNegated, List<String> patterns) {
-        private boolean has(String text, PolicyRequest request) {
-            return expanded(request).anyMatch(pattern -> PolicyCondition.matchesWildcards(pattern, text)) != isNegated;
+        private boolean has(String text, String user) {
+            return expanded(user).anyMatch(pattern -> PolicyCondition.matchesWildcards(pattern, text)) != isNegated;
         }
 
         /** Whether it may have a text that begins with a prefix. If negated, only a single pattern that covers them all rules that out. */
-        private boolean hasSomeWith(String prefix, PolicyRequest request) {
+        private boolean hasSomeWith(String prefix, String user) {
             return isNegated
-                    ? expanded(request)
+                    ? expanded(user)
                             .noneMatch(pattern ->
                                     pattern.endsWith("*") && PolicyCondition.matchesWildcards(pattern, prefix))
-                    : expanded(request).anyMatch(pattern -> PolicyCondition.matchesSomeWith(pattern, prefix));
+                    : expanded(user).anyMatch(pattern -> PolicyCondition.matchesSomeWith(pattern, prefix));
         }
 
         /** Whether it has every text that begins with a prefix. */
-        private boolean hasAllWith(String prefix, PolicyRequest request) {
-            return !new Selection(!isNegated, patterns).hasSomeWith(prefix, request);
+        private boolean hasAllWith(String prefix, String user) {
+            return !new Selection(!isNegated, patterns).hasSomeWith(prefix, user);
         }
 
-        private Stream<String> expanded(PolicyRequest request) {
-            return patterns.stream().flatMap(pattern -> PolicyCondition.expand(pattern, request).stream());
+        private Stream<String> expanded(String user) {
+            return patterns.stream().flatMap(pattern -> PolicyCondition.expand(pattern, user).stream());
         }
     }
 
@@ -67,16 +67,14 @@ public final class BucketPolicy {
     record Principals(boolean isNegated, boolean everyone, boolean account, List<String> users) {
         static final Principals ALL = new Principals(false, true, false, List.of());
 
-        private boolean has(Principal principal, boolean allows) {
+        private boolean has(String user, boolean allows) {
             // A stored policy may spell a name with capitals. That denies to the user who is meant, and allows nothing.
             BiPredicate<String, String> isSame = allows || isNegated ? String::equals : String::equalsIgnoreCase;
             boolean isNamed = !users.isEmpty()
-                    && principal.users().stream()
-                            .flatMap(user -> Stream.of(user.name(), Owner.idOf(user.name())))
+                    && !user.isEmpty()
+                    && Stream.of(user, Owner.idOf(user))
                             .anyMatch(own -> users.stream().anyMatch(named -> isSame.test(named, own)));
-            return isNegated
-                    ? !everyone && !isNamed
-                    : everyone || isNamed || account && !allows && !principal.isAnonymous();
+            return isNegated ? !everyone && !isNamed : everyone || isNamed || account && !allows && !user.isEmpty();
         }
     }
 
@@ -90,15 +88,35 @@ public final class BucketPolicy {
         private boolean appliesTo(PolicyRequest request) {
             S3Target target = request.target();
             String resource = target.key().isEmpty() ? target.bucket() : target.bucket() + "/" + target.key();
-            return resources.has(resource, request) && appliesToSome(request);
+            return appliesTo(request, user -> resources.has(resource, user));
         }
 
-        /** Whether the statement applies to some resource of the bucket. A condition that cannot be decided holds for Deny, and fails for Allow. */
-        private boolean appliesToSome(PolicyRequest request) {
-            return principals.has(request.principal(), allows)
-                    && actions.has(request.action().toLowerCase(Locale.ROOT), request)
+        /**
+         * Whether the statement applies to the acting user, or is a Deny that names another user of the same person.
+         *
+         * @param hasResource given the name of a user
+         */
+        private boolean appliesTo(PolicyRequest request, Predicate<String> hasResource) {
+            Principal principal = request.principal();
+            Predicate<String> applies = user -> hasResource.test(user) && appliesToUser(request, user);
+            return !allows && principal.boundUsers().size() > 1 && namesUsers()
+                    ? principal.boundUsers().stream().anyMatch(user -> applies.test(user.name()))
+                    : applies.test(principal.name());
+        }
+
+        private boolean namesUsers() {
+            return (!principals.isNegated() && !principals.users().isEmpty())
+                    || (!resources.isNegated() && PolicyCondition.hasVariable(resources.patterns()))
+                    || conditions.stream().anyMatch(PolicyCondition::namesUsers);
+        }
+
+        /** A condition that cannot be decided holds for Deny, and fails for Allow. */
+        private boolean appliesToUser(PolicyRequest request, String user) {
+            return principals.has(user, allows)
+                    && actions.has(request.action().toLowerCase(Locale.ROOT), user)
                     && conditions.stream()
-                            .allMatch(condition -> request.knows(condition.key()) ? condition.holds(request) : !allows);
+                            .allMatch(condition ->
+                                    request.knows(condition.key()) ? condition.holds(request, user) : !allows);
         }
 
         private boolean isPublic() {
@@ -116,7 +134,7 @@ public final class BucketPolicy {
                             && condition.values().stream()
                                     .noneMatch(range -> range.matches(".*/[0-7]|.*:.*/([12]?\\d|3[01])"));
                 case STRING_EQUALS, STRING_EQUALS_IGNORE_CASE, ARN_EQUALS ->
-                    Set.of("aws:username", "aws:userid", "aws:principalarn").contains(condition.key())
+                    PolicyRequest.USER_KEYS.contains(condition.key())
                             && condition.values().stream().noneMatch(value -> value.matches(".*[*?$].*"));
                 default -> false;
             };
@@ -168,10 +186,11 @@ public final class BucketPolicy {
         return !deniesSome(request, prefix)
                 && statements.stream()
                         .anyMatch(statement -> statement.allows()
-                                && statement
-                                        .resources()
-                                        .hasAllWith(request.target().bucket() + "/" + prefix, request)
-                                && statement.appliesToSome(request));
+                                && statement.appliesTo(
+                                        request,
+                                        user -> statement
+                                                .resources()
+                                                .hasAllWith(request.target().bucket() + "/" + prefix, user)));
     }
 
     /**
@@ -199,9 +218,10 @@ public final class BucketPolicy {
         boolean isListing = request.action().startsWith("s3:ListBucket");
         return statements.stream()
                 .filter(statement -> !statement.allows()
-                        && (statement.resources().hasSomeWith(bucket + "/" + prefix, request)
-                                || (isListing && statement.resources().has(bucket, request)))
-                        && statement.appliesToSome(request));
+                        && statement.appliesTo(
+                                request,
+                                user -> statement.resources().hasSomeWith(bucket + "/" + prefix, user)
+                                        || (isListing && statement.resources().has(bucket, user))));
     }
 
     /** Returns this policy without the statements that make it public (RestrictPublicBuckets). */

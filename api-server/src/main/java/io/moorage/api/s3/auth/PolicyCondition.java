@@ -120,8 +120,19 @@ record PolicyCondition(Operator operator, Quantifier quantifier, boolean ifExist
         }
     }
 
-    boolean holds(PolicyRequest request) {
-        List<String> actual = request.values(key);
+    /** Whether the condition selects users by their names. A negated one only exempts users. */
+    boolean namesUsers() {
+        return !operator.negated
+                && operator != Operator.NULL
+                && (PolicyRequest.USER_KEYS.contains(key) || hasVariable(values));
+    }
+
+    static boolean hasVariable(List<String> texts) {
+        return texts.stream().anyMatch(text -> VARIABLES.stream().anyMatch(text::contains));
+    }
+
+    boolean holds(PolicyRequest request, String user) {
+        List<String> actual = request.values(key, user);
         if (operator == Operator.NULL) {
             return values.stream().anyMatch(absent -> Boolean.parseBoolean(absent) == actual.isEmpty());
         }
@@ -129,7 +140,7 @@ record PolicyCondition(Operator operator, Quantifier quantifier, boolean ifExist
             return true;
         }
         Predicate<String> fits = value -> values.stream()
-                        .flatMap(policy -> expand(policy, request).stream())
+                        .flatMap(policy -> expand(policy, user).stream())
                         .anyMatch(policy -> operator.matches.test(policy, value))
                 != operator.negated;
         boolean needsAll = quantifier == Quantifier.ALL || quantifier == Quantifier.NONE && operator.negated;
@@ -137,14 +148,14 @@ record PolicyCondition(Operator operator, Quantifier quantifier, boolean ifExist
     }
 
     /** Replaces the variables in a text of a policy. Empty if the request has no value for one, so that the text matches nothing. */
-    static Optional<String> expand(String text, PolicyRequest request) {
+    static Optional<String> expand(String text, String user) {
         String expanded = text;
         for (String variable : VARIABLES) {
             if (expanded.contains(variable)) {
-                if (request.principal().isAnonymous()) {
+                if (user.isEmpty()) {
                     return Optional.empty();
                 }
-                expanded = expanded.replace(variable, request.principal().name());
+                expanded = expanded.replace(variable, user);
             }
         }
         return Optional.of(expanded);

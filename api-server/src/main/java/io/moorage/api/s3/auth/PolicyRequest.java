@@ -41,6 +41,9 @@ public record PolicyRequest(
     static final String REQUEST_TAG = "s3:requestobjecttag/";
     private static final String REQUEST_TAG_KEYS = "s3:requestobjecttagkeys";
 
+    /** The condition keys that name a user. The context lacks them, because a person may have several users. */
+    static final Set<String> USER_KEYS = Set.of("aws:username", "aws:userid", "aws:principalarn");
+
     private static final String VERSION_ID = "s3:VersionId";
 
     /** Separates the values of a key about tags, which cannot contain it. */
@@ -120,8 +123,12 @@ public record PolicyRequest(
                 .orElse(key.replace(EXISTING_TAG, "s3:ExistingObjectTag/"));
     }
 
-    /** Returns the values of a condition key in lower case; none if the request lacks it. */
-    List<String> values(String key) {
+    /** Returns the values of a condition key in lower case; none if the request lacks it. The user is "" without credentials. */
+    List<String> values(String key, String user) {
+        if (USER_KEYS.contains(key)) {
+            String prefix = key.equals("aws:principalarn") ? "arn:aws:iam::" + ConditionKeys.ACCOUNT + ":user/" : "";
+            return user.isEmpty() ? List.of() : List.of(prefix + user);
+        }
         if (key.startsWith(EXISTING_TAG)) {
             return objectTags.get().entrySet().stream()
                     .filter(tag -> key.equalsIgnoreCase(EXISTING_TAG + tag.getKey()))

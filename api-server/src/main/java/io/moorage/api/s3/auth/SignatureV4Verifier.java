@@ -70,9 +70,8 @@ public final class SignatureV4Verifier {
     public record Authentication(Principal principal, Payload payload) {}
 
     /** @param sessionPolicy as JSON; "" if there is none */
-    record Signer(AccessKey key, String sessionPolicy) {
+    record Signer(AccessKey key, Principal user, String sessionPolicy) {
         Principal principal() {
-            Principal user = Principal.ofKey(key.user(), key.id());
             return sessionPolicy.isEmpty() ? user : user.restrictedBy(SessionPolicy.of(sessionPolicy));
         }
     }
@@ -321,15 +320,15 @@ public final class SignatureV4Verifier {
         if (sessionToken.isPresent()) {
             try {
                 SessionTokens.Session session = sessions.verify(accessKeyId, sessionToken.get());
-                return new Signer(session.key(), session.policy());
+                return new Signer(session.key(), session.principal(), session.policy());
             } catch (InvalidTokenException e) {
-                throw new S3Exception(
-                        e.isExpired() ? S3ErrorCode.EXPIRED_TOKEN : S3ErrorCode.INVALID_TOKEN, e.getMessage());
+                throw e.answeredBy(new S3Exception(
+                        e.isExpired() ? S3ErrorCode.EXPIRED_TOKEN : S3ErrorCode.INVALID_TOKEN, e.getMessage()));
             }
         }
         return keys.apply(accessKeyId)
                 .filter(key -> !key.user().suspended())
-                .map(key -> new Signer(key, ""))
+                .map(key -> new Signer(key, Principal.ofKey(key.user(), key.id()), ""))
                 .orElseThrow(
                         () -> new S3Exception(S3ErrorCode.INVALID_ACCESS_KEY_ID).with("AWSAccessKeyId", accessKeyId));
     }

@@ -10,7 +10,6 @@ import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlReader;
 import io.moorage.api.s3.http.XmlWriter;
-import io.moorage.api.users.Users.User;
 import io.moorage.protocol.KeyPrefixes;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -70,10 +69,7 @@ public final class BucketNotifications {
                         rule.arn());
             }
         }
-        notifications.replace(
-                bucket.name(),
-                rules,
-                exchange.principal().users().stream().map(User::name).toList());
+        notifications.replace(bucket.name(), rules, exchange.principal());
         exchange.respond(200);
     }
 

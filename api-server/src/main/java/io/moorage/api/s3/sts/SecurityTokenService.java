@@ -15,16 +15,15 @@ import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlWriter;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Principal;
+import io.moorage.api.security.SignIn;
 import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.api.security.token.SessionTokens;
 import io.moorage.api.security.token.SessionTokens.IssuedSession;
-import io.moorage.api.security.token.SessionTokens.Origin;
 import io.moorage.api.security.token.SessionTokens.Session;
+import io.moorage.api.security.token.SignIns;
 import io.moorage.api.security.token.TokenVerifier;
 import io.moorage.api.security.token.TokenVerifier.Identity;
-import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessKey;
-import io.moorage.api.users.Users.Subject;
 import io.moorage.api.users.Users.User;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.Reasons;
@@ -79,14 +78,14 @@ public final class SecurityTokenService {
     private static final String WEB_IDENTITY_TOKEN = "WebIdentityToken";
 
     private final Semaphore reading = new Semaphore(MAX_READING);
-    private final Users users;
+    private final SignIns signIns;
     private final TokenVerifier tokens;
     private final SessionTokens sessions;
     private final SignatureV4Verifier signatures;
 
     public SecurityTokenService(
-            Users users, TokenVerifier tokens, SessionTokens sessions, SignatureV4Verifier signatures) {
-        this.users = users;
+            SignIns signIns, TokenVerifier tokens, SessionTokens sessions, SignatureV4Verifier signatures) {
+        this.signIns = signIns;
         this.tokens = tokens;
         this.sessions = sessions;
         this.signatures = signatures;
@@ -189,19 +188,25 @@ public final class SecurityTokenService {
         Duration asked = duration(parameters);
         String role = role(parameters);
         Identity identity = identity(required(parameters, WEB_IDENTITY_TOKEN));
-        String credential = "token of " + identity.name() + " by " + identity.issuer();
-        setPrincipal(http, new Principal("", credential, List.of()));
-        Optional<User> user = users.byName(role).filter(found -> !found.suspended());
-        Subject subject = identity.subjects().stream()
-                .filter(known ->
-                        user.filter(found -> found.subjects().contains(known)).isPresent())
+        setPrincipal(
+                http, Principal.ANONYMOUS.withCredential("token of " + identity.name() + " by " + identity.issuer()));
+        String refusal = "'" + identity.name() + "' may not sign in as '" + role + "': ";
+        Principal person;
+        try {
+            person = signIns.begin(identity);
+        } catch (InvalidTokenException e) {
+            throw e.answeredBy(StsException.accessDenied(refusal + e.getMessage()));
+        }
+        http.audit().setRefused(person.signIn());
+        User user = person.users().stream()
+                .filter(each -> each.name().equals(role))
                 .findFirst()
-                .orElseThrow(() -> StsException.accessDenied("'" + identity.name() + "' may not sign in as '" + role
-                        + "': no StorageUser of this name lists it in spec.subjects, or the user is suspended"));
-        setPrincipal(http, new Principal(role, credential, List.of(user.get())));
+                .orElseThrow(() -> StsException.accessDenied(
+                        refusal + "no StorageUser of this name lists it in spec.subjects, or the user is suspended"));
+        setPrincipal(http, person.actingAs(List.of(user)));
         // A stolen token must not be worth much more than its own lifetime.
         Instant latest = latest(Instant.now().plusSeconds(DEFAULT_SECONDS), identity.expires());
-        IssuedSession issued = issue(user.get(), sessionName, Origin.of(subject), asked, latest, policy(parameters));
+        IssuedSession issued = issue(user, sessionName, person.signIn(), asked, latest, policy(parameters));
         return xml -> {
             xml.text("SubjectFromWebIdentityToken", identity.name());
             xml.text("Provider", identity.issuer());
@@ -247,7 +252,7 @@ public final class SecurityTokenService {
         IssuedSession issued = issue(
                 key.user(),
                 sessionName,
-                session.map(Session::origin).orElseGet(() -> Origin.ofAccessKey(key.id())),
+                session.map(Session::signIn).orElseGet(() -> SignIn.of(key)),
                 asked,
                 session.map(Session::expires).orElse(Instant.MAX),
                 policy(parameters));
@@ -278,7 +283,9 @@ public final class SecurityTokenService {
 
     private AccessKey signer(HttpExchange http, RequestHead head, Iterable<String> signedPaths, byte[] body) {
         AccessKey key = signatures.verifySecurityTokenRequest(head, signedPaths, body, http.client());
-        setPrincipal(http, Principal.ofKey(key.user(), key.id()));
+        setPrincipal(
+                http,
+                session(key, head).map(Session::principal).orElseGet(() -> Principal.ofKey(key.user(), key.id())));
         return key;
     }
 
@@ -298,7 +305,7 @@ public final class SecurityTokenService {
         http.setAuthorizer(new Authorizer(principal, Map::of, Authorizer.Policies.NONE));
     }
 
-    private IssuedSession issue(User user, String name, Origin origin, Duration asked, Instant latest, String policy) {
+    private IssuedSession issue(User user, String name, SignIn signIn, Duration asked, Instant latest, String policy) {
         if (!sessions.canIssue()) {
             throw new StsException(
                     501,
@@ -306,7 +313,11 @@ public final class SecurityTokenService {
                     "this server issues no temporary credentials: set sessions.keys-file, or sign with an access key");
         }
         Duration allowed = latest.equals(Instant.MAX) ? asked : Duration.between(Instant.now(), latest);
-        return sessions.issue(user, name, origin, asked.compareTo(allowed) < 0 ? asked : allowed, policy);
+        try {
+            return sessions.issue(user, name, signIn, asked.compareTo(allowed) < 0 ? asked : allowed, policy);
+        } catch (InvalidTokenException e) {
+            throw StsException.accessDenied(e.getMessage());
+        }
     }
 
     /** Returns the session policy without its white space; "" if there is none. */

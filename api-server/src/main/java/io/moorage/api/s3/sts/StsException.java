@@ -34,6 +34,7 @@ final class StsException extends HttpError {
         };
         StsException translated = new StsException(e.status(), code, e.getMessage());
         e.headers().forEach(translated::header);
+        translated.setCause(e.getCause());
         return translated;
     }
 

@@ -1,7 +1,9 @@
 package io.moorage.api.security.token;
 
+import com.github.benmanes.caffeine.cache.AsyncLoadingCache;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.moorage.api.security.token.IssuerClient.IssuedTokens;
@@ -18,9 +20,13 @@ import java.text.ParseException;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
@@ -72,11 +78,42 @@ public final class CodeFlow {
             .maximumSize(100)
             .build();
 
+    /** Whether an issuer has a page for signing in. The last answer stays while the next is fetched. */
+    private final AsyncLoadingCache<OidcIssuer, Boolean> hasPage = Caffeine.newBuilder()
+            .refreshAfterWrite(DISCOVERY_MAX_AGE)
+            .maximumSize(100)
+            .executor(Executors.newCachedThreadPool(new ThreadFactoryBuilder()
+                    .setDaemon(true)
+                    .setNameFormat("issuer-discovery-%d")
+                    .build()))
+            .buildAsync(this::mayHavePage);
+
     public CodeFlow(TokenVerifier tokens) {
         this.tokens = tokens;
     }
 
-    public List<OidcIssuer> issuers() {
+    /** Returns the issuers at which people can sign in. Waits up to 5 s for those that it has never asked. */
+    public List<OidcIssuer> issuersForPeople() {
+        Map<OidcIssuer, CompletableFuture<Boolean>> answers = new LinkedHashMap<>();
+        for (OidcIssuer issuer : issuers()) {
+            if (issuer.problem().isEmpty()) {
+                answers.put(issuer, hasPage.get(issuer).copy().completeOnTimeout(true, 5, TimeUnit.SECONDS));
+            }
+        }
+        answers.values().removeIf(answer -> !answer.join());
+        return List.copyOf(answers.keySet());
+    }
+
+    private boolean mayHavePage(OidcIssuer issuer) {
+        try {
+            return client(issuer).signsPeopleIn();
+        } catch (MoorageException e) {
+            // The issuer may be back at any moment, and until then an attempt to sign in shows the reason.
+            return true;
+        }
+    }
+
+    private List<OidcIssuer> issuers() {
         return tokens.issuers();
     }
 
@@ -260,6 +297,9 @@ public final class CodeFlow {
     }
 
     private IssuerClient client(OidcIssuer issuer) {
+        if (!issuer.problem().isEmpty()) {
+            throw unavailable(issuer, issuer.problem());
+        }
         return discovered.get(issuer, CodeFlow::discover);
     }
 

@@ -1,22 +1,43 @@
 package io.moorage.api.security.token;
 
+import io.moorage.api.errors.HttpError;
+import io.moorage.api.security.SignIn;
+
 /** A token does not prove who sent it. The message is for the client and never contains the token. */
 public final class InvalidTokenException extends Exception {
     private static final long serialVersionUID = 1L;
 
     private final boolean expired;
+    private final transient SignIn signIn;
 
-    private InvalidTokenException(String message, boolean expired) {
+    private InvalidTokenException(String message, boolean expired, SignIn signIn) {
         super(message);
         this.expired = expired;
+        this.signIn = signIn;
     }
 
     static InvalidTokenException invalid(String message) {
-        return new InvalidTokenException(message, false);
+        return new InvalidTokenException(message, false, SignIn.NONE);
     }
 
-    static InvalidTokenException expired(String message) {
-        return new InvalidTokenException(message, true);
+    /** The credential is genuine, but its owner has no access. */
+    static InvalidTokenException refused(SignIn signIn, String message) {
+        return new InvalidTokenException(message, false, signIn);
+    }
+
+    static InvalidTokenException expired(SignIn signIn, String message) {
+        return new InvalidTokenException(message, true, signIn);
+    }
+
+    /** Returns whose credential was refused; {@link SignIn#NONE} if that is not known. */
+    public SignIn signIn() {
+        return signIn;
+    }
+
+    /** Makes this the cause of a response, so that the audit log can name the person. */
+    public <E extends HttpError> E answeredBy(E error) {
+        error.setCause(this);
+        return error;
     }
 
     /** Whether a new token of the same kind would be accepted. */

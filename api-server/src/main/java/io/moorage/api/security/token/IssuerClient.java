@@ -56,6 +56,12 @@ final class IssuerClient {
         return Boolean.TRUE.equals(discovery.get("authorization_response_iss_parameter_supported"));
     }
 
+    /** An issuer for programs, such as that of a CI system, publishes only its keys. */
+    boolean signsPeopleIn() {
+        return endpoint("authorization_endpoint").isPresent()
+                && endpoint("token_endpoint").isPresent();
+    }
+
     boolean listsScope(String scope) {
         return list("scopes_supported", List.of()).contains(scope);
     }

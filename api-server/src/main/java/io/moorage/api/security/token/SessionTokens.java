@@ -1,5 +1,6 @@
 package io.moorage.api.security.token;
 
+import com.nimbusds.jose.CompressionAlgorithm;
 import com.nimbusds.jose.EncryptionMethod;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWEAlgorithm;
@@ -8,12 +9,14 @@ import com.nimbusds.jose.crypto.DirectDecrypter;
 import com.nimbusds.jose.crypto.DirectEncrypter;
 import com.nimbusds.jwt.EncryptedJWT;
 import com.nimbusds.jwt.JWTClaimsSet;
-import io.moorage.api.users.Users;
+import io.moorage.api.security.Principal;
+import io.moorage.api.security.SignIn;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.Subject;
 import io.moorage.api.users.Users.User;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.protocol.Hashes;
+import io.moorage.sdk.model.Wire;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -22,7 +25,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -34,15 +39,18 @@ import org.slf4j.LoggerFactory;
  * Temporary credentials for S3: an access key whose secret travels with each request, in a session token that only API servers can
  * decrypt. So every API server can verify a request, and none stores anything.
  *
- * <p>The token is a JWT, encrypted with a key of {@code sessions.keys-file} (JWE, RFC 7516: direct encryption with A256GCM). It names
- * the user, not the user's rights, and how the session was opened. A session ends with its origin: when the user is deleted or
- * suspended, no longer lists the subject that signed in, or no longer has the access key. Thread-safe.
+ * <p>The token is a JWT, encrypted with a key of {@code sessions.keys-file} (JWE, RFC 7516: direct encryption with A256GCM). It holds
+ * the user's name and the {@link SignIn}, with which the session ends. Thread-safe.
  */
 public final class SessionTokens {
     private static final Logger LOG = LoggerFactory.getLogger(SessionTokens.class);
     private static final String SETTING = "sessions.keys-file";
     private static final long KEYS_MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final int MAX_TOKEN_LENGTH = 12 * 1024;
+
+    /** Longer claims are compressed, so that those of a person with many groups fit into a cookie or a header. */
+    private static final int MAX_PLAIN_CLAIMS_LENGTH = 2500;
+
     private static final int SECRET_BYTES = 30;
     private static final int ID_BITS = 80;
 
@@ -52,29 +60,21 @@ public final class SessionTokens {
     private static final String SUBJECT_NAME = "subject";
     private static final String ACCESS_KEY = "accessKey";
     private static final String POLICY = "policy";
+    private static final String SIGN_IN = "signIn";
 
     /** Precedes the user of a session with a policy. Servers that do not know session policies then find no user, and refuse it. */
     private static final String RESTRICTED = "restricted:";
-
-    /** How a session was opened: by a token with this subject, or by a request that was signed with this access key. */
-    public record Origin(Optional<Subject> subject, Optional<String> accessKeyId) {
-        public static Origin of(Subject subject) {
-            return new Origin(Optional.of(subject), Optional.empty());
-        }
-
-        public static Origin ofAccessKey(String id) {
-            return new Origin(Optional.empty(), Optional.of(id));
-        }
-    }
 
     /**
      * A verified or new session.
      *
      * @param key with the user's present rights
      * @param name chosen by the client
+     * @param principal without the session policy
      * @param policy the session policy as JSON; "" if there is none
      */
-    public record Session(AccessKey key, String name, Origin origin, Instant expires, String policy) {}
+    public record Session(
+            AccessKey key, String name, SignIn signIn, Principal principal, Instant expires, String policy) {}
 
     /** @param token for the header X-Amz-Security-Token */
     public record IssuedSession(Session session, String token) {
@@ -86,7 +86,7 @@ public final class SessionTokens {
     }
 
     private final Path keysFile;
-    private final Users users;
+    private final SignIns signIns;
     private final SecureRandom random = new SecureRandom();
     private ClusterKeys keys;
     private long keysReadNanos;
@@ -95,9 +95,9 @@ public final class SessionTokens {
      * @param keysFile null or missing: there are no sessions
      * @throws IllegalArgumentException if the file is malformed
      */
-    public SessionTokens(Path keysFile, Users users) {
+    public SessionTokens(Path keysFile, SignIns signIns) {
         this.keysFile = keysFile;
-        this.users = users;
+        this.signIns = signIns;
         this.keys = ClusterKeys.read(SETTING, keysFile);
         this.keysReadNanos = System.nanoTime();
     }
@@ -121,8 +121,8 @@ public final class SessionTokens {
     }
 
     /** Opens a session with all rights of its user. */
-    public IssuedSession issue(User user, String name, Origin origin, Duration duration) {
-        return issue(user, name, origin, duration, "");
+    public IssuedSession issue(User user, String name, SignIn signIn, Duration duration) throws InvalidTokenException {
+        return issue(user, name, signIn, duration, "");
     }
 
     /**
@@ -132,7 +132,8 @@ public final class SessionTokens {
      * @param policy see {@link Session}
      * @throws IllegalStateException if there is no key
      */
-    public IssuedSession issue(User user, String name, Origin origin, Duration duration, String policy) {
+    public IssuedSession issue(User user, String name, SignIn signIn, Duration duration, String policy)
+            throws InvalidTokenException {
         byte[] secretBytes = new byte[SECRET_BYTES];
         random.nextBytes(secretBytes);
         AccessKey key = new AccessKey(newAccessKeyId(), Base64.getEncoder().encodeToString(secretBytes), user);
@@ -144,13 +145,19 @@ public final class SessionTokens {
                 .claim(POLICY, policy.isEmpty() ? null : policy)
                 .expirationTime(Date.from(expires))
                 .claim(SESSION_NAME, name)
-                .claim(SECRET, key.secret());
-        origin.subject()
+                .claim(SECRET, key.secret())
+                .claim(SIGN_IN, Wire.JSON.convertValue(signIn, Map.class))
+                // Servers of earlier releases read the remaining claims instead of the sign-in.
+                .claim(ACCESS_KEY, signIn.usedToken() ? null : signIn.name());
+        Principal principal = principal(signIn, user.name(), key.id());
+        signIn.subjects().stream()
+                .filter(user.subjects()::contains)
+                .findFirst()
                 .ifPresent(subject ->
                         claims.claim(SUBJECT_KIND, subject.kind().name()).claim(SUBJECT_NAME, subject.name()));
-        origin.accessKeyId().ifPresent(id -> claims.claim(ACCESS_KEY, id));
         return new IssuedSession(
-                new Session(key, name, origin, expires, policy), encrypt(claims.build(), UnaryOperator.identity()));
+                new Session(key, name, signIn, principal, expires, policy),
+                encrypt(claims.build(), UnaryOperator.identity()));
     }
 
     /** @param derive turns a key of the file into the one that encrypts */
@@ -160,6 +167,8 @@ public final class SessionTokens {
         EncryptedJWT token = new EncryptedJWT(
                 new JWEHeader.Builder(JWEAlgorithm.DIR, EncryptionMethod.A256GCM)
                         .keyID(keyId)
+                        .compressionAlgorithm(
+                                claims.toString().length() > MAX_PLAIN_CLAIMS_LENGTH ? CompressionAlgorithm.DEF : null)
                         .build(),
                 claims);
         try {
@@ -213,20 +222,23 @@ public final class SessionTokens {
             if (!accessKeyId.equals(claims.getJWTID())) {
                 throw InvalidTokenException.invalid("the session token belongs to another access key");
             }
+            SignIn signIn = signIn(claims);
             Instant expires = claims.getExpirationTime().toInstant();
             if (!Instant.now().isBefore(expires)) {
-                throw InvalidTokenException.expired("the session has expired; request new temporary credentials");
+                throw InvalidTokenException.expired(
+                        signIn, "the session has expired; request new temporary credentials");
             }
-            Origin origin = origin(claims);
             String policy = Objects.requireNonNullElse(claims.getStringClaim(POLICY), "");
-            User user = users.byName(claims.getSubject().substring(policy.isEmpty() ? 0 : RESTRICTED.length()))
-                    .filter(found -> !found.suspended() && isValid(origin, found))
-                    .orElseThrow(() -> InvalidTokenException.invalid("the session has ended, because its user may no"
-                            + " longer sign in the way in which it was opened"));
+            Principal principal = principal(
+                    signIn, claims.getSubject().substring(policy.isEmpty() ? 0 : RESTRICTED.length()), accessKeyId);
             return new Session(
-                    new AccessKey(accessKeyId, claims.getStringClaim(SECRET), user),
+                    new AccessKey(
+                            accessKeyId,
+                            claims.getStringClaim(SECRET),
+                            principal.users().get(0)),
                     claims.getStringClaim(SESSION_NAME),
-                    origin,
+                    signIn,
+                    principal,
                     expires,
                     policy);
         } catch (ParseException e) {
@@ -258,19 +270,25 @@ public final class SessionTokens {
                         + "; request new temporary credentials");
     }
 
-    private static Origin origin(JWTClaimsSet claims) throws ParseException {
+    private static SignIn signIn(JWTClaimsSet claims) throws ParseException {
+        if (claims.getClaim(SIGN_IN) != null) {
+            return Wire.JSON.convertValue(claims.getClaim(SIGN_IN), SignIn.class);
+        }
+        // Earlier releases wrote only the access key or one subject.
         String kind = claims.getStringClaim(SUBJECT_KIND);
-        return kind == null
-                ? Origin.ofAccessKey(claims.getStringClaim(ACCESS_KEY))
-                : Origin.of(new Subject(Subject.Kind.valueOf(kind), claims.getStringClaim(SUBJECT_NAME)));
+        if (kind == null) {
+            return SignIn.ofKeyId(claims.getStringClaim(ACCESS_KEY), List.of());
+        }
+        Subject subject = new Subject(Subject.Kind.valueOf(kind), claims.getStringClaim(SUBJECT_NAME));
+        return new SignIn(
+                subject.kind() == Subject.Kind.GROUP ? "" : subject.name(), "", "", List.of(subject), "", List.of());
     }
 
-    private boolean isValid(Origin origin, User user) {
-        return origin.subject().map(user.subjects()::contains).orElse(true)
-                && origin.accessKeyId()
-                        .map(id -> users.find(id)
-                                .filter(key -> key.user().name().equals(user.name()))
-                                .isPresent())
-                        .orElse(true);
+    private Principal principal(SignIn signIn, String user, String accessKeyId) throws InvalidTokenException {
+        try {
+            return signIns.resumeAs(signIn, List.of(user)).withCredential("access key " + accessKeyId);
+        } catch (InvalidTokenException e) {
+            throw InvalidTokenException.refused(signIn, "the session has ended: " + e.getMessage());
+        }
     }
 }

@@ -20,6 +20,7 @@ import com.nimbusds.jwt.SignedJWT;
 import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
 import com.nimbusds.jwt.proc.DefaultJWTProcessor;
 import com.nimbusds.jwt.proc.ExpiredJWTException;
+import io.moorage.api.security.SignIn;
 import io.moorage.api.security.token.TokenVerifier.Documents;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.Reasons;
@@ -149,7 +150,7 @@ final class TokenIssuer {
             }
             throw wrongIssuer();
         } catch (ExpiredJWTException e) {
-            throw InvalidTokenException.expired("the token has expired; get a new one from its issuer");
+            throw InvalidTokenException.expired(SignIn.NONE, "the token has expired; get a new one from its issuer");
         } catch (RateLimitReachedException e) {
             if (!hasKeys) {
                 throw unavailable(e);

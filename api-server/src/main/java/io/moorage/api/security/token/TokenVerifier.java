@@ -39,8 +39,9 @@ public final class TokenVerifier {
      *
      * @param name system:serviceaccount:NAMESPACE:NAME, or the user's name at the issuer
      * @param subjects what StorageUsers may list to let the token sign in
+     * @param trust see {@link OidcIssuer#trust}; "" for a ServiceAccount
      */
-    public record Identity(String name, String issuer, List<Subject> subjects, Instant expires) {
+    public record Identity(String name, String issuer, List<Subject> subjects, Instant expires, String trust) {
         public Identity {
             subjects = List.copyOf(subjects);
         }
@@ -56,6 +57,7 @@ public final class TokenVerifier {
      * @param prefix put before the names of users and groups, so that no issuer can name those of another
      * @param caCertificates PEM certificates that the issuer's own is verified with; empty: those of the JDK
      * @param clientSecretName Secret with the console's client secret; empty for a public client
+     * @param problem why no token of the issuer is accepted; empty if they are
      */
     public record OidcIssuer(
             String url,
@@ -64,7 +66,19 @@ public final class TokenVerifier {
             String groupsClaim,
             String prefix,
             String caCertificates,
-            String clientSecretName) {
+            String clientSecretName,
+            String problem) {
+        /** Returns the settings that decide whom a token stands for. A sign-in ends when they change. */
+        String trust() {
+            return String.join(" ", audience, usernameClaim, groupsClaim, prefix);
+        }
+
+        void checkUsable() throws InvalidTokenException {
+            if (!problem.isEmpty()) {
+                throw InvalidTokenException.invalid(problem);
+            }
+        }
+
         /** An issuer at which the console is a public client. */
         public OidcIssuer(
                 String url,
@@ -73,7 +87,7 @@ public final class TokenVerifier {
                 String groupsClaim,
                 String prefix,
                 String caCertificates) {
-            this(url, audience, usernameClaim, groupsClaim, prefix, caCertificates, "");
+            this(url, audience, usernameClaim, groupsClaim, prefix, caCertificates, "", "");
         }
     }
 
@@ -144,6 +158,7 @@ public final class TokenVerifier {
 
     /** Verifies a token of one issuer, whose claims need not name a user. */
     JWTClaimsSet verify(OidcIssuer issuer, SignedJWT token) throws InvalidTokenException, ParseException {
+        issuer.checkUsable();
         issuers.keySet().retainAll(configured.get());
         return issuers.computeIfAbsent(issuer, TokenVerifier::open).verify(token);
     }
@@ -175,7 +190,7 @@ public final class TokenVerifier {
             throw InvalidTokenException.invalid("the token of the Kubernetes API is not one of a ServiceAccount");
         }
         Subject subject = new Subject(Subject.Kind.SERVICE_ACCOUNT, name.group(1) + "/" + name.group(2));
-        return identity(claims.getSubject(), claims, List.of(subject));
+        return identity(claims.getSubject(), claims, List.of(subject), "");
     }
 
     static Identity user(OidcIssuer issuer, JWTClaimsSet claims) throws InvalidTokenException {
@@ -201,7 +216,7 @@ public final class TokenVerifier {
                 subjects.add(new Subject(Subject.Kind.GROUP, issuer.prefix() + group));
             }
         }
-        return identity(issuer.prefix() + name, claims, subjects);
+        return identity(issuer.prefix() + name, claims, subjects, issuer.trust());
     }
 
     /** Some issuers send a single group as a string. */
@@ -223,13 +238,21 @@ public final class TokenVerifier {
         return name.codePoints().noneMatch(Character::isISOControl);
     }
 
-    private static Identity identity(String name, JWTClaimsSet claims, List<Subject> subjects) {
+    private static Identity identity(String name, JWTClaimsSet claims, List<Subject> subjects, String trust) {
         return new Identity(
-                name, claims.getIssuer(), subjects, claims.getExpirationTime().toInstant());
+                name, claims.getIssuer(), subjects, claims.getExpirationTime().toInstant(), trust);
     }
 
-    /** Returns the OpenID Connect issuers that are trusted at present. */
+    /** Returns the OpenID Connect issuers that are configured at present. */
     public List<OidcIssuer> issuers() {
         return configured.get();
+    }
+
+    /** Returns one sentence for each issuer whose tokens cannot be accepted, for the status of the cluster. */
+    public List<String> problems() {
+        return issuers().stream()
+                .map(OidcIssuer::problem)
+                .filter(problem -> !problem.isEmpty())
+                .toList();
     }
 }

@@ -187,7 +187,7 @@ class BucketPolicyTest {
                 .containsEntry("s3:object-lock-mode", "GOVERNANCE")
                 .containsEntry("aws:securetransport", "true")
                 .containsEntry("aws:SourceIp", "2001:db8::1")
-                .containsEntry("aws:username", "ann")
+                .containsEntry("aws:PrincipalType", "User")
                 .containsEntry("s3:authtype", "REST-QUERY-STRING")
                 .doesNotContainKey("s3:x-amz-meta-a");
     }

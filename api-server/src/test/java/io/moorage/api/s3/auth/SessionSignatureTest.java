@@ -11,15 +11,15 @@ import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.security.FailedLogins;
 import io.moorage.api.security.Principal;
+import io.moorage.api.security.SignIn;
 import io.moorage.api.security.token.SessionTokens;
 import io.moorage.api.security.token.SessionTokens.IssuedSession;
-import io.moorage.api.security.token.SessionTokens.Origin;
+import io.moorage.api.security.token.SignIns;
 import io.moorage.api.security.token.UsersInMemory;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.users.Users.User;
 import io.moorage.protocol.PercentCoding;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,15 +47,15 @@ class SessionSignatureTest {
     private IssuedSession expired;
 
     @BeforeEach
-    void openSessions(@TempDir Path directory) throws IOException {
+    void openSessions(@TempDir Path directory) throws Exception {
         UsersInMemory users = new UsersInMemory();
         users.put(ANN);
         sessions = new SessionTokens(
                 Files.writeString(directory.resolve("keys"), "one AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="),
-                users);
+                new SignIns(users, List::of));
         verifier = new SignatureV4Verifier(users::find, new FailedLogins(), sessions);
-        session = sessions.issue(ANN, "laptop", Origin.ofAccessKey("KEY"), Duration.ofHours(1));
-        expired = sessions.issue(ANN, "laptop", Origin.ofAccessKey("KEY"), Duration.ofSeconds(-1));
+        session = sessions.issue(ANN, "laptop", SignIn.ofKeyId("KEY", List.of()), Duration.ofHours(1));
+        expired = sessions.issue(ANN, "laptop", SignIn.ofKeyId("KEY", List.of()), Duration.ofSeconds(-1));
     }
 
     private static String sign(AccessKey key, String stringToSign) {
@@ -114,7 +114,7 @@ class SessionSignatureTest {
     @Test
     void headersUrlsAndFormsMaySendASessionToken() {
         AccessKey key = session.session().key();
-        Principal ann = Principal.ofKey(ANN, key.id());
+        Principal ann = Principal.ofKey(ANN, "KEY").withCredential("access key " + key.id());
         assertThat(verifier.verify(inHeader(key, session.token()), TestKeys.newClient())
                         .principal())
                 .isEqualTo(ann);

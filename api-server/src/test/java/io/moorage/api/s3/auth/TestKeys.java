@@ -3,6 +3,7 @@ package io.moorage.api.s3.auth;
 import io.moorage.api.http.ClientConnection;
 import io.moorage.api.security.FailedLogins;
 import io.moorage.api.security.token.SessionTokens;
+import io.moorage.api.security.token.SignIns;
 import io.moorage.api.security.token.UsersInMemory;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
@@ -36,6 +37,7 @@ public final class TestKeys {
 
     /** Returns a verifier that knows no temporary credentials. */
     public static SignatureV4Verifier verifier(Function<String, Optional<AccessKey>> keys) {
-        return new SignatureV4Verifier(keys, new FailedLogins(), new SessionTokens(null, new UsersInMemory()));
+        return new SignatureV4Verifier(
+                keys, new FailedLogins(), new SessionTokens(null, new SignIns(new UsersInMemory(), List::of)));
     }
 }

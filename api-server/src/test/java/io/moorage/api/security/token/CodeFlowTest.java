@@ -2,6 +2,7 @@ package io.moorage.api.security.token;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.moorage.api.security.token.CodeFlow.Attempt;
 import io.moorage.api.security.token.CodeFlow.SignedIn;
@@ -15,6 +16,7 @@ import io.moorage.testkit.TestIssuer;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -57,7 +59,7 @@ class CodeFlowTest {
     private void configure(String usernameClaim, String secretName) {
         configured.clear();
         configured.add(new OidcIssuer(
-                server.issuer().url(), CLIENT, usernameClaim, "groups", "", AUTHORITY.pem(), secretName));
+                server.issuer().url(), CLIENT, usernameClaim, "groups", "", AUTHORITY.pem(), secretName, ""));
     }
 
     /** Visits the issuer, and returns where it sends the browser. */
@@ -219,5 +221,14 @@ class CodeFlowTest {
         assertThat(names()).containsExactly("ann", "sales");
         issuer.signAccessToken("bob", Map.of("realm_access", roles.get("realm_access")));
         assertThat(names()).containsExactly("ann");
+    }
+
+    @Test
+    void anIssuerWithoutAPageForSigningInIsNotOffered() {
+        assertThat(new CodeFlow(tokens).issuersForPeople()).isEqualTo(configured);
+        issuer.announce("authorization_endpoint", "urn:kubernetes:programmatic_authorization");
+        CodeFlow flow = new CodeFlow(tokens);
+        await().atMost(Duration.ofSeconds(60))
+                .until(() -> flow.issuersForPeople().isEmpty());
     }
 }

@@ -3,8 +3,8 @@ package io.moorage.api.security.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.moorage.api.security.SignIn;
 import io.moorage.api.security.token.SessionTokens.IssuedSession;
-import io.moorage.api.security.token.SessionTokens.Origin;
 import io.moorage.api.security.token.SessionTokens.Session;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.ClusterRole;
@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -24,6 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SessionTokensTest {
     private static final Subject CHECKOUT = new Subject(Subject.Kind.SERVICE_ACCOUNT, "shop/checkout");
+    private static final SignIn POD =
+            new SignIn("checkout", "https://kubernetes", "", List.of(CHECKOUT), "", List.of("ann"));
     private static final Duration HOUR = Duration.ofHours(1);
 
     @TempDir
@@ -38,7 +41,7 @@ class SessionTokensTest {
     void start() throws IOException {
         users.put(ann);
         file = Files.writeString(directory.resolve("keys"), key("one", 1));
-        tokens = new SessionTokens(file, users);
+        tokens = new SessionTokens(file, new SignIns(users, List::of));
     }
 
     private static User user(String name, boolean suspended, List<Subject> subjects) {
@@ -51,8 +54,8 @@ class SessionTokensTest {
         return id + " " + Base64.getEncoder().encodeToString(key) + "\n";
     }
 
-    private IssuedSession issue() {
-        return tokens.issue(ann, "pod-1", Origin.of(CHECKOUT), HOUR);
+    private IssuedSession issue() throws InvalidTokenException {
+        return tokens.issue(ann, "pod-1", POD, HOUR);
     }
 
     private Session verify(IssuedSession issued) throws InvalidTokenException {
@@ -66,7 +69,8 @@ class SessionTokensTest {
         assertThat(issued.toString())
                 .doesNotContain(issued.token())
                 .doesNotContain(issued.session().key().secret());
-        assertThat(new SessionTokens(file, users).verify(issued.session().key().id(), issued.token()))
+        assertThat(new SessionTokens(file, new SignIns(users, List::of))
+                        .verify(issued.session().key().id(), issued.token()))
                 .isEqualTo(issued.session());
     }
 
@@ -81,7 +85,8 @@ class SessionTokensTest {
     @Test
     void aSessionEndsWithItsOrigin() throws Exception {
         IssuedSession byToken = issue();
-        IssuedSession byKey = tokens.issue(ann, "laptop", Origin.ofAccessKey("KEY-ann"), HOUR);
+        IssuedSession byKey =
+                tokens.issue(ann, "laptop", SignIn.of(users.find("KEY-ann").orElseThrow()), HOUR);
         users.put(user("ann", false, List.of()));
         refuse(byToken, "has ended");
         assertThat(verify(byKey).name()).isEqualTo("laptop");
@@ -95,8 +100,8 @@ class SessionTokensTest {
     }
 
     @Test
-    void expiredAndForeignAndTamperedTokens() {
-        IssuedSession expired = tokens.issue(ann, "old", Origin.of(CHECKOUT), Duration.ofSeconds(-1));
+    void expiredAndForeignAndTamperedTokens() throws Exception {
+        IssuedSession expired = tokens.issue(ann, "old", POD, Duration.ofSeconds(-1));
         assertThatThrownBy(() -> verify(expired))
                 .isInstanceOfSatisfying(
                         InvalidTokenException.class,
@@ -135,12 +140,25 @@ class SessionTokensTest {
     }
 
     @Test
-    void withoutKeysThereAreNoSessions() {
+    void withoutKeysThereAreNoSessions() throws Exception {
         IssuedSession issued = issue();
-        SessionTokens none = new SessionTokens(null, users);
+        SessionTokens none = new SessionTokens(null, new SignIns(users, List::of));
         assertThat(none.canIssue()).isFalse();
         assertThatThrownBy(() -> none.verify(issued.session().key().id(), issued.token()))
                 .isInstanceOf(InvalidTokenException.class);
+    }
+
+    @Test
+    void theSessionOfAPersonWithManyGroupsFitsIntoAHeader() throws Exception {
+        List<Subject> groups = IntStream.range(0, 300)
+                .mapToObj(i -> new Subject(Subject.Kind.GROUP, "department-" + i))
+                .toList();
+        User staff = user("staff", false, groups);
+        users.put(staff);
+        IssuedSession issued =
+                tokens.issue(staff, "laptop", new SignIn("bob", "", "", groups, "", List.of("staff")), HOUR);
+        assertThat(issued.token()).hasSizeLessThan(3000);
+        assertThat(verify(issued)).isEqualTo(issued.session());
     }
 
     private void refuse(IssuedSession issued, String message) {

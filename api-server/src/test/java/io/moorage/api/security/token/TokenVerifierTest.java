@@ -72,7 +72,8 @@ class TokenVerifierTest {
                         SERVICE_ACCOUNT,
                         cluster.url(),
                         List.of(new Subject(Subject.Kind.SERVICE_ACCOUNT, "shop/checkout")),
-                        expires));
+                        expires,
+                        ""));
     }
 
     @Test

@@ -42,7 +42,7 @@ public final class UsersInMemory implements Users {
     @Override
     public List<User> of(List<Subject> subjects) {
         return byName.values().stream()
-                .filter(user -> !user.suspended() && !Collections.disjoint(user.subjects(), subjects))
+                .filter(user -> !Collections.disjoint(user.subjects(), subjects))
                 .toList();
     }
 

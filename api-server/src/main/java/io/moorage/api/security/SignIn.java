@@ -1,0 +1,62 @@
+package io.moorage.api.security;
+
+import io.moorage.api.users.Users.AccessKey;
+import io.moorage.api.users.Users.Subject;
+import io.moorage.api.users.Users.User;
+import io.moorage.protocol.Hashes;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Who has signed in, and how. Every login, session, shared link and webhook carries this record as JSON. It holds no rights:
+ * {@link io.moorage.api.security.token.SignIns} looks them up at each use.
+ *
+ * <p>Servers of other releases read the same JSON, so fields keep their names. A field that an earlier release has not written is empty,
+ * and is not checked.
+ *
+ * @param name the person's name at the issuer, or the id of the access key
+ * @param issuer "" for an access key
+ * @param secretDigest tells the access key from a later one that is imported with the same id
+ * @param subjects those of the token that a StorageUser listed; none for an access key
+ * @param trust the settings of the issuer under which the token was accepted
+ * @param users the incarnations of the users that were signed in
+ */
+@NullMarked
+public record SignIn(
+        String name, String issuer, String secretDigest, List<Subject> subjects, String trust, List<String> users) {
+    public static final SignIn NONE = ofKeyId("", List.of());
+
+    public SignIn {
+        trust = Objects.requireNonNullElse(trust, "");
+        users = Objects.requireNonNullElse(users, List.of());
+    }
+
+    public static SignIn of(AccessKey key) {
+        return new SignIn(
+                key.id(), "", digest(key), List.of(), "", List.of(key.user().incarnation()));
+    }
+
+    public static SignIn ofKeyId(String accessKeyId, List<String> users) {
+        return new SignIn(accessKeyId, "", "", List.of(), "", users);
+    }
+
+    private static String digest(AccessKey key) {
+        return HexFormat.of().formatHex(Hashes.sha256(key.secret()), 0, 8);
+    }
+
+    public boolean usedToken() {
+        return !subjects.isEmpty();
+    }
+
+    /** Whether a key still has the secret and the user that it had at the sign-in. */
+    public boolean matches(AccessKey key) {
+        return includes(key.user()) && (secretDigest.isEmpty() || secretDigest.equals(digest(key)));
+    }
+
+    /** Whether a user was signed in. A later user of the same name was not. */
+    public boolean includes(User user) {
+        return users.isEmpty() || users.contains(user.incarnation());
+    }
+}

@@ -1,0 +1,188 @@
+package io.moorage.api.security.token;
+
+import io.moorage.api.security.Principal;
+import io.moorage.api.security.SignIn;
+import io.moorage.api.security.token.TokenVerifier.Identity;
+import io.moorage.api.security.token.TokenVerifier.OidcIssuer;
+import io.moorage.api.users.Users;
+import io.moorage.api.users.Users.Subject;
+import io.moorage.api.users.Users.User;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Decides whether a {@link SignIn} is still valid, and as which users. Tokens, watches, logins, sessions, shared links and webhooks all ask
+ * here at each use. "When someone leaves" in docs/how-to/sign-in.md has the resulting table.
+ *
+ * <p>The decision reads only what the server watches or caches anyway. Thread-safe.
+ */
+@NullMarked
+public final class SignIns {
+    private final Users users;
+    private final Supplier<List<OidcIssuer>> issuers;
+
+    public SignIns(Users users, Supplier<List<OidcIssuer>> issuers) {
+        this.users = users;
+        this.issuers = issuers;
+    }
+
+    /** Signs in the owner of a verified token. */
+    public Principal begin(Identity identity) throws InvalidTokenException {
+        return byToken(
+                new SignIn(identity.name(), identity.issuer(), "", identity.subjects(), identity.trust(), List.of()));
+    }
+
+    /** Returns the present rights of an earlier sign-in. */
+    public Principal resume(SignIn signIn) throws InvalidTokenException {
+        if (signIn.usedToken()) {
+            checkIssuer(signIn);
+            return byToken(signIn);
+        }
+        return users.find(signIn.name())
+                .filter(key -> !key.user().suspended() && signIn.matches(key))
+                .map(key -> Principal.ofKey(key.user(), key.id()))
+                .orElseThrow(() -> InvalidTokenException.invalid(
+                        "the access key " + signIn.name() + " is deleted or replaced, or its user is suspended"));
+    }
+
+    /** Like {@link #resume}, with the rights of only some of the users. */
+    public Principal resumeAs(SignIn signIn, List<String> names) throws InvalidTokenException {
+        Principal all = resume(signIn);
+        List<User> acting =
+                all.users().stream().filter(user -> names.contains(user.name())).toList();
+        if (acting.isEmpty()) {
+            throw InvalidTokenException.refused(signIn, "'" + signIn.name() + "' may no longer sign in as " + names);
+        }
+        // A program chooses among its roles, and each has its own rules. A person stays bound by every Deny.
+        return isServiceAccount(signIn)
+                ? Principal.of(all.signIn(), all.credential(), acting, acting)
+                : all.actingAs(acting);
+    }
+
+    /**
+     * Like {@link #resumeAs}, for work without an end, such as a webhook. It outlives the rotation of an access key, but not a revocation.
+     *
+     * @param ordered in whole seconds
+     */
+    public Principal resumeLasting(SignIn signIn, List<String> names, Instant ordered) throws InvalidTokenException {
+        if (signIn.usedToken()) {
+            return resumeAs(signIn, names);
+        }
+        List<User> named =
+                names.stream().flatMap(name -> users.byName(name).stream()).toList();
+        if (named.stream().anyMatch(user -> !user.keysRevoked().isBefore(ordered))) {
+            return resumeAs(signIn, names);
+        }
+        List<User> acting = acting(signIn, named);
+        // Earlier releases kept only the users of a person. One that lists a person may list this one.
+        boolean mayBeSuspended = named.stream()
+                .anyMatch(user -> user.suspended()
+                        && user.subjects().stream().anyMatch(subject -> subject.kind() == Subject.Kind.USER));
+        if (acting.isEmpty() || mayBeSuspended) {
+            throw InvalidTokenException.invalid(
+                    "its user is suspended, deleted, or replaced by another of the same name");
+        }
+        return Principal.of(signIn, "", acting, named);
+    }
+
+    /** Returns a sign-in of the users that have these names at present. A name without a user matches no later one. */
+    public SignIn ofPresentUsers(List<String> names) {
+        return SignIn.ofKeyId(
+                "",
+                names.stream()
+                        .map(name -> users.byName(name).map(User::incarnation).orElse(""))
+                        .toList());
+    }
+
+    private void checkIssuer(SignIn signIn) throws InvalidTokenException {
+        if (isServiceAccount(signIn) || signIn.issuer().isEmpty()) {
+            return;
+        }
+        String problem = issuers.get().stream()
+                .filter(issuer -> issuer.url().equals(signIn.issuer())
+                        && (signIn.trust().isEmpty() || signIn.trust().equals(issuer.trust())))
+                .map(OidcIssuer::problem)
+                .findFirst()
+                .orElseGet(() ->
+                        "issuer '" + signIn.issuer() + "' was removed from spec.api.oidc, or has other settings now");
+        if (!problem.isEmpty()) {
+            throw InvalidTokenException.refused(signIn, problem);
+        }
+    }
+
+    private Principal byToken(SignIn signIn) throws InvalidTokenException {
+        List<Subject> subjects = new ArrayList<>(signIn.subjects());
+        Subject person = new Subject(Subject.Kind.USER, signIn.name());
+        if (!isServiceAccount(signIn)) {
+            // A user that lists the person may be newer than the sign-in.
+            subjects.add(person);
+        }
+        List<User> listing = users.of(subjects);
+        List<User> own = listing.stream()
+                .filter(user -> user.subjects().contains(person))
+                .toList();
+        Optional<User> suspended = own.stream().filter(User::suspended).findFirst();
+        if (suspended.isPresent()) {
+            throw InvalidTokenException.refused(
+                    signIn,
+                    "StorageUser '" + suspended.get().name() + "', which lists '" + signIn.name() + "', is suspended");
+        }
+        boolean knowsUsers = !signIn.users().isEmpty();
+        List<User> acting = acting(signIn, listing);
+        boolean hasLostOwnUser =
+                signIn.subjects().contains(person) && own.stream().noneMatch(signIn::includes);
+        if (knowsUsers && (acting.isEmpty() || hasLostOwnUser)) {
+            throw InvalidTokenException.refused(
+                    signIn,
+                    "the StorageUser as which '" + signIn.name()
+                            + "' has signed in is suspended or deleted, or lost that subject");
+        }
+        if (acting.isEmpty()) {
+            boolean lacksGroups = subjects.stream().allMatch(person::equals);
+            throw InvalidTokenException.refused(
+                    signIn,
+                    "the token is valid, but no StorageUser lists '" + signIn.name()
+                            + "' or one of its groups in spec.subjects"
+                            + (listing.isEmpty() ? "" : ", except suspended ones")
+                            + (lacksGroups
+                                    ? "; the issuer has named no groups, so check groupsClaim in spec.api.oidc"
+                                    : ""));
+        }
+        return Principal.of(
+                knowsUsers ? signIn : withUsers(signIn, acting, listing),
+                "token of " + signIn.name() + " by " + signIn.issuer(),
+                acting,
+                listing);
+    }
+
+    /** Keeps only the listed subjects, because a person may be in hundreds of groups, which no cookie holds. */
+    private static SignIn withUsers(SignIn signIn, List<User> acting, List<User> listing) {
+        List<Subject> listed = listing.stream()
+                .flatMap(user -> user.subjects().stream())
+                .filter(subject -> signIn.subjects().contains(subject)
+                        || subject.equals(new Subject(Subject.Kind.USER, signIn.name())))
+                .distinct()
+                .toList();
+        return new SignIn(
+                signIn.name(),
+                signIn.issuer(),
+                "",
+                listed,
+                signIn.trust(),
+                acting.stream().map(User::incarnation).toList());
+    }
+
+    private static List<User> acting(SignIn signIn, List<User> candidates) {
+        return candidates.stream()
+                .filter(user -> !user.suspended() && signIn.includes(user))
+                .toList();
+    }
+
+    private static boolean isServiceAccount(SignIn signIn) {
+        return signIn.subjects().stream().anyMatch(subject -> subject.kind() == Subject.Kind.SERVICE_ACCOUNT);
+    }
+}
