@@ -112,7 +112,7 @@ public record StorageClusterSpec(
         Rebalancing rebalancing,
 
         @JsonPropertyDescription(
-                "Changes spec.nodes automatically by the use of disk space. If omitted, spec.nodes changes only by hand.")
+                "Adds and removes storage nodes by the use of disk space, starting from spec.nodes. The chosen number is in the annotation moorage.io/autoscaled-nodes, and counts until spec.nodes changes. If omitted, the cluster has spec.nodes nodes.")
         NodeAutoscaling autoscaling,
 
         @JsonPropertyDescription(

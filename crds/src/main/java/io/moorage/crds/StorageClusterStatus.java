@@ -101,7 +101,7 @@ public record StorageClusterStatus(
         @JsonPropertyDescription("The stores of spec.coldStores, and removed ones until they are empty.")
         List<TierTypes.ColdStoreStatus> coldStores,
 
-        @JsonPropertyDescription("When autoscaling last changed spec.nodes.")
+        @JsonPropertyDescription("When autoscaling last changed the number of storage nodes.")
         String lastScaleTime,
 
         @JsonPropertyDescription(

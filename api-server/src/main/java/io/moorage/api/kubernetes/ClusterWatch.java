@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.client.informers.ResourceEventHandler;
 import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
 import io.github.bucket4j.Bucket;
 import io.moorage.client.MoorageException;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.crds.StorageNodes;
@@ -295,7 +296,7 @@ final class ClusterWatch implements AutoCloseable {
             cluster.getStatus().nodes().stream().map(NodeStatus::name).forEach(names::add);
         }
         if (names.isEmpty() && cluster.getSpec() != null) {
-            for (int ordinal = 0; ordinal < cluster.getSpec().nodes(); ordinal++) {
+            for (int ordinal = 0; ordinal < DesiredNodes.of(cluster); ordinal++) {
                 names.add(StorageNodes.node(cluster.getMetadata().getName(), ordinal));
             }
         }

@@ -4,11 +4,13 @@ import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.DeploymentStatus;
 import io.moorage.admin.membership.NodeLoss;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec;
+import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.crds.StorageClusterStatus.UpdateStatus;
@@ -61,7 +63,7 @@ final class ClusterConditions {
                 problem.orElse(new Explanation("Whole", "all replicas of all groups are up to date")));
         setSpaceLow(
                 conditions,
-                cluster.getSpec(),
+                StorageClusterSpecBuilder.builder(cluster.getSpec()).nodes(DesiredNodes.of(cluster)).build(),
                 nodes,
                 round.promisedBytes,
                 NodeLoss.lackOfRoom(round.membershipPolicy(), round.snapshot),

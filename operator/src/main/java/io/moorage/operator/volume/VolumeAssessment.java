@@ -4,6 +4,7 @@ import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.admin.findings.VolumeLimits;
 import io.moorage.admin.placement.MisplacedExtents;
+import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
@@ -190,7 +191,7 @@ record VolumeAssessment(
     private static Optional<Explanation> otherNumberOfReplicas(
             Volume resource, StorageCluster cluster, GroupVolumes home, io.moorage.protocol.v1.Volume volume) {
         int replicas = Math.max(resource.getSpec().replicas(), volume.getBorrowerReplicas());
-        int nodes = cluster.getSpec().nodes();
+        int nodes = DesiredNodes.of(cluster);
         String clusterName = cluster.getMetadata().getName();
         if (replicas > nodes) {
             return Optional.of(new Explanation(
