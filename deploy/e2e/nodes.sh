@@ -26,7 +26,7 @@ choice() { get storagecluster/main '{.metadata.annotations.moorage\.io/autoscale
 remove_last() { # prints the response
   jq --raw-output '.data | "user = \"\(.accessKeyId | @base64d):\(.secretAccessKey | @base64d)\""' "$work/admin" |
     k exec --stdin client --container client -- \
-      curl -sS -m 60 --config - --cacert /credentials/ca.crt -X DELETE https://main-api:8000/storage/nodes/main-node-3
+      curl -sS -m 60 --config - --cacert /credentials/ca.crt -X DELETE https://main-admin:8001/storage/nodes/main-node-3
 }
 is_drained() { is "$(node_status "$1" state)" Drained; }
 

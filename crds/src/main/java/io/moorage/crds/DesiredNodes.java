@@ -10,7 +10,7 @@ import org.jspecify.annotations.NullMarked;
  *
  * <p>spec.nodes belongs to the user's manifest, so autoscaling records its choice in an annotation, such as "4 instead of 3". The choice
  * counts only while spec.nodes has the second number, so scaling by hand overrides it. Unlike the status, an annotation survives the
- * restore of a backup of Kubernetes.
+ * restore of a backup of Kubernetes. The choice also outlasts spec.autoscaling, so that turning autoscaling off removes no node.
  */
 @NullMarked
 public final class DesiredNodes {
@@ -22,13 +22,12 @@ public final class DesiredNodes {
     private DesiredNodes() {}
 
     public static int of(StorageCluster cluster) {
-        return of(cluster.getSpec().nodes(), cluster.getSpec().autoscaling() != null, annotation(cluster));
+        return of(cluster.getSpec().nodes(), annotation(cluster));
     }
 
     /** As {@link #of(StorageCluster)}, for a program that reads the resource as plain JSON. */
-    public static int of(int inSpec, boolean hasAutoscaling, Optional<String> annotation) {
+    public static int of(int inSpec, Optional<String> annotation) {
         return annotation
-                .filter(text -> hasAutoscaling)
                 .map(CHOICE::matcher)
                 .filter(Matcher::matches)
                 .filter(choice -> Integer.parseInt(choice.group(2)) == inSpec)

@@ -112,7 +112,7 @@ public record StorageClusterSpec(
         Rebalancing rebalancing,
 
         @JsonPropertyDescription(
-                "Adds and removes storage nodes by the use of disk space, starting from spec.nodes. The chosen number is in the annotation moorage.io/autoscaled-nodes, and counts until spec.nodes changes. If omitted, the cluster has spec.nodes nodes.")
+                "Adds and removes storage nodes by the use of disk space, starting from spec.nodes. The chosen number is in the annotation moorage.io/autoscaled-nodes, and counts until spec.nodes changes. If omitted, the number changes only by hand.")
         NodeAutoscaling autoscaling,
 
         @JsonPropertyDescription(

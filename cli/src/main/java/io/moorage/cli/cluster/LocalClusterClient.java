@@ -260,7 +260,6 @@ public final class LocalClusterClient {
         return find(CLUSTER)
                 .map(found -> DesiredNodes.of(
                         found.at("/spec/nodes").asInt(),
-                        found.at("/spec/autoscaling").isObject(),
                         Optional.ofNullable(found.at("/metadata/annotations")
                                 .path(DesiredNodes.ANNOTATION)
                                 .textValue())));

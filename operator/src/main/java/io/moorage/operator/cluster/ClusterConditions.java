@@ -211,7 +211,7 @@ final class ClusterConditions {
                     "FormatWaits",
                     round.format.waitsFor().get());
         } else {
-            conditions.set(Moorage.PROGRESSING, false, "Settled", "nothing to change");
+            conditions.set(Moorage.PROGRESSING, false, "Settled", NodeAutoscaler.describeChoice(round.cluster).orElse("nothing to change"));
         }
     }
 
