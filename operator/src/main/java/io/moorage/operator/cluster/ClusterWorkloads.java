@@ -139,7 +139,7 @@ final class ClusterWorkloads {
                         round.snapshot.nodesWithoutLeader(),
                         round.groupProblems.stream().findFirst()),
                 round.turn.waitsFor(),
-                round.now);
+                round.now).sparingDisks(round.cluster, round.claims, round.now);
         round.update = Optional.of(update);
         round.updateWaits |= update.isHeld();
         round.busy |= update.status().isPresent() && !round.updateWaits;

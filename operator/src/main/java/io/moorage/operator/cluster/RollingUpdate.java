@@ -1,5 +1,6 @@
 package io.moorage.operator.cluster;
 
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.readiness.Readiness;
@@ -127,6 +128,13 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
         return waitsFor.map(why -> new RollingUpdate(
                         List.of(), Optional.of(new UpdateStatus(updated, null, null, why)), Optional.empty(), true))
                 .orElseGet(() -> restart(outdated.get(0), updated, now));
+    }
+
+    /** Waits instead of restarting a pod whose claim is being deleted: Kubernetes would destroy its disk, which may have the only copy. */
+    RollingUpdate sparingDisks(StorageCluster cluster, List<PersistentVolumeClaim> claims, Instant now) {
+        return ClusterProblems.deletedClaims(restart, claims)
+                .map(why -> waitFor(cluster, status.orElseThrow().updatedNodes(), why, now))
+                .orElse(this);
     }
 
     /**

@@ -2,6 +2,7 @@ package io.moorage.operator.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaimBuilder;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
@@ -42,6 +43,19 @@ class RollingUpdateTest {
                 .satisfies(pod -> assertThat(pod.getMetadata().getName()).isEqualTo("main-node-1"));
         assertThat(update.status())
                 .hasValueSatisfying(status -> assertThat(status.updatedNodes()).isEqualTo(1));
+    }
+
+    @Test
+    void restartsNoPodWhoseClaimIsBeingDeleted() {
+        StorageCluster cluster = SnapshotBuilder.cluster(3);
+        var claims = List.of(new PersistentVolumeClaimBuilder().withNewMetadata().withName("data-main-node-1").withDeletionTimestamp(NOW.toString()).endMetadata().build());
+        for (boolean isReady : List.of(true, false)) {
+            RollingUpdate update = decide(cluster, FINE, pod(0, "old", true), pod(1, "old", isReady));
+            assertThat(update.sparingDisks(cluster, List.of(), NOW).restart()).hasSize(1);
+            RollingUpdate spared = update.sparingDisks(cluster, claims, NOW);
+            assertThat(spared.restart()).isEmpty();
+            assertThat(spared.status().orElseThrow().message()).contains("data-main-node-1");
+        }
     }
 
     @Test
