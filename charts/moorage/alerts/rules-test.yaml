@@ -491,6 +491,20 @@ tests:
           - {labels: 'ALERTS{alertname="MoorageCriticalFinding", alertstate="firing", severity="critical", namespace="storage", moorage_io_cluster="main", resource="Volume/a", reason="VolumeFull", runbook="VolumeFull"}', value: 1}
           - {labels: 'ALERTS{alertname="MoorageFinding", alertstate="firing", severity="warning", namespace="storage", moorage_io_cluster="main", resource="Snapshot/b", reason="StateLost", runbook="MoorageFinding"}', value: 1}
           - {labels: 'ALERTS{alertname="MoorageDiskFull", alertstate="firing", severity="critical", namespace="storage", moorage_io_cluster="main"}', value: 1}
+  - name: an alert hides no finding of another cluster or volume
+    interval: 1m
+    input_series:
+      - {series: 'moorage_disk_full{namespace="storage", moorage_io_cluster="main"}', values: '1x60'}
+      - {series: 'moorage_finding{namespace="storage", moorage_io_cluster="other", resource="StorageCluster/other", runbook="MoorageDiskFull", severity="critical"}', values: '1x60'}
+      - {series: 'moorage_replication_healthy{namespace="storage", volume="a"}', values: '0x60'}
+      - {series: 'moorage_finding{namespace="storage", moorage_io_cluster="main", resource="Volume/a", runbook="MoorageReplicationUnhealthy", severity="warning"}', values: '1x60'}
+      - {series: 'moorage_finding{namespace="storage", moorage_io_cluster="main", resource="Volume/b", runbook="MoorageReplicationUnhealthy", severity="warning"}', values: '1x60'}
+    promql_expr_test:
+      - expr: count by (resource) (ALERTS{alertstate="firing", resource!=""})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{resource="StorageCluster/other"}', value: 1}
+          - {labels: '{resource="Volume/b"}', value: 1}
   - name: all pods are gone for hours, and an API server returns
     interval: 1m
     input_series:

@@ -394,14 +394,21 @@ groups:
           summary: The mount daemon on {{ $labels.node }} does not answer.
           description: If it is down, all calls to the mounts of that machine wait.
 
-  # Every finding raises one of the first two alerts, unless the more exact alert that its label runbook names is active.
+  # Every finding raises one of the first two alerts, unless the more exact alert that its label runbook names is active for the same
+  # cluster or resource.
   - name: moorage-findings
     rules:
       - alert: MoorageCriticalFinding
         expr: >-
           max by (namespace, moorage_io_cluster, resource, reason, runbook) (moorage_finding{severity="critical"})
-          unless on (namespace, runbook) label_replace(
-            ALERTS{alertname!="MoorageCriticalFinding", severity="critical"}, "runbook", "$1", "alertname", "(.*)"
+          unless on (namespace, moorage_io_cluster, runbook) label_replace(
+            ALERTS{alertname!="MoorageCriticalFinding", severity="critical", volume=""}
+            or label_replace(ALERTS{alertname!="MoorageCriticalFinding", severity="critical", store!=""}, "moorage_io_cluster", "$1", "cluster", "(.*)"),
+            "runbook", "$1", "alertname", "(.*)"
+          )
+          unless on (namespace, resource, runbook) label_replace(
+            label_replace(ALERTS{alertname!="MoorageCriticalFinding", severity="critical", volume!=""}, "resource", "Volume/$1", "volume", "(.*)"),
+            "runbook", "$1", "alertname", "(.*)"
           )
         for: 5m
         labels:
@@ -413,8 +420,14 @@ groups:
       - alert: MoorageFinding
         expr: >-
           max by (namespace, moorage_io_cluster, resource, reason, runbook) (moorage_finding{severity="warning"})
-          unless on (namespace, runbook) label_replace(
-            ALERTS{alertname!="MoorageFinding", severity="warning"}, "runbook", "$1", "alertname", "(.*)"
+          unless on (namespace, moorage_io_cluster, runbook) label_replace(
+            ALERTS{alertname!="MoorageFinding", severity="warning", volume="", schedule=""},
+            "runbook", "$1", "alertname", "(.*)"
+          )
+          unless on (namespace, resource, runbook) label_replace(
+            label_replace(ALERTS{alertname!="MoorageFinding", severity="warning", volume!=""}, "resource", "Volume/$1", "volume", "(.*)")
+            or label_replace(ALERTS{alertname!="MoorageFinding", severity="warning", schedule!=""}, "resource", "ScheduledBackup/$1", "schedule", "(.*)"),
+            "runbook", "$1", "alertname", "(.*)"
           )
         for: 30m
         labels:

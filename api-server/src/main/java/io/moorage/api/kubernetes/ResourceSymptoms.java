@@ -11,6 +11,7 @@ import io.moorage.crds.ScheduledBackup;
 import io.moorage.crds.SiteTypes;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageClusterSpec;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageUser;
 import io.moorage.crds.TierTypes;
@@ -59,9 +60,13 @@ public final class ResourceSymptoms {
                         why -> found.add(ConditionSymptoms.of(resource, Moorage.READY, "Unreadable", why.message())));
         Map<String, String> annotations =
                 Objects.requireNonNullElse(object.getMetadata().getAnnotations(), Map.of());
-        if ("true".equals(annotations.get(Moorage.PAUSE_ANNOTATION))) {
+        boolean isPausedBySpec = object.getSpec() instanceof StorageClusterSpec spec && spec.paused();
+        if (isPausedBySpec || "true".equals(annotations.get(Moorage.PAUSE_ANNOTATION))) {
             found.add(FindingKind.PAUSED.of(
                     resource, "the operator neither changes nor repairs it, and its status may be outdated"));
+        } else if (object.getStatus() == null && found.isEmpty()
+                && ConditionSymptoms.isOlder(object.getMetadata().getCreationTimestamp(), ConditionSymptoms.PATIENCE, now)) {
+            found.add(FindingKind.OPERATOR_SILENT.of(resource, "the operator has never reported on it, so it may have no effect"));
         }
         Object status = object.getStatus();
         if (status instanceof StorageClusterStatus cluster) {

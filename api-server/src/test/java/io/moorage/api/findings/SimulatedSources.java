@@ -81,12 +81,16 @@ final class SimulatedSources implements ReportedState {
 
     /** Adds a resource named a, given the YAML of its annotations and of its status. */
     void resource(String kind, String annotations, String status) {
+        resource(kind, "metadata: {name: a, annotations: {" + annotations + "}}\nstatus: {" + status + "}");
+    }
+
+    void resource(String kind, String yaml) {
         Class<?> type = Moorage.resources().stream()
                 .filter(each -> each.getSimpleName().equals(kind))
                 .findFirst()
                 .orElseThrow();
         Object resource = new KubernetesSerialization(new ObjectMapper(), false)
-                .unmarshal("metadata: {name: a, annotations: {" + annotations + "}}\nstatus: {" + status + "}", type);
+                .unmarshal(yaml, type);
         reported.addAll(ResourceSymptoms.of((MoorageResource<?, ?>) resource, Instant.now()));
     }
 
