@@ -2587,7 +2587,7 @@ spec:
                     type: array
                 type: object
               autoscaling:
-                description: "Changes spec.nodes automatically by the use of disk space. If omitted, spec.nodes changes only by hand. A group cannot have more replicas than autoscaling.minNodes: raise minNodes or lower replicas."
+                description: "Adds and removes storage nodes by the use of disk space, starting from spec.nodes. The chosen number is in the annotation moorage.io/autoscaled-nodes, and counts until spec.nodes changes. If omitted, the number changes only by hand. A group cannot have more replicas than autoscaling.minNodes: raise minNodes or lower replicas."
                 properties:
                   coolDown:
                     default: 30m
@@ -5901,7 +5901,7 @@ spec:
                 description: Container image of the storage nodes. Absent while they run different ones.
                 type: string
               lastScaleTime:
-                description: When autoscaling last changed spec.nodes.
+                description: When autoscaling last changed the number of storage nodes.
                 format: date-time
                 type: string
               lastScrubTime:
