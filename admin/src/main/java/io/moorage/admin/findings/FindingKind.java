@@ -105,7 +105,10 @@ public enum FindingKind {
             Severity.INFO,
             "MoorageReplicationUnhealthy",
             "Restore these keys from a backup, unless you have done so. The record stays until the role changes."),
-    PAUSED(Severity.INFO, "MoorageFinding", "Remove the annotation moorage.io/pause, or spec.paused, when your work is done.");
+    PAUSED(
+            Severity.INFO,
+            "MoorageFinding",
+            "Remove the annotation moorage.io/pause, or spec.paused, when your work is done.");
 
     /** How soon a person has to respond. */
     public enum Severity {

@@ -64,9 +64,12 @@ public final class ResourceSymptoms {
         if (isPausedBySpec || "true".equals(annotations.get(Moorage.PAUSE_ANNOTATION))) {
             found.add(FindingKind.PAUSED.of(
                     resource, "the operator neither changes nor repairs it, and its status may be outdated"));
-        } else if (object.getStatus() == null && found.isEmpty()
-                && ConditionSymptoms.isOlder(object.getMetadata().getCreationTimestamp(), ConditionSymptoms.PATIENCE, now)) {
-            found.add(FindingKind.OPERATOR_SILENT.of(resource, "the operator has never reported on it, so it may have no effect"));
+        } else if (object.getStatus() == null
+                && found.isEmpty()
+                && ConditionSymptoms.isOlder(
+                        object.getMetadata().getCreationTimestamp(), ConditionSymptoms.PATIENCE, now)) {
+            found.add(FindingKind.OPERATOR_SILENT.of(
+                    resource, "the operator has never reported on it, so it may have no effect"));
         }
         Object status = object.getStatus();
         if (status instanceof StorageClusterStatus cluster) {

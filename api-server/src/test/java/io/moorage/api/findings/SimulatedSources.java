@@ -89,8 +89,7 @@ final class SimulatedSources implements ReportedState {
                 .filter(each -> each.getSimpleName().equals(kind))
                 .findFirst()
                 .orElseThrow();
-        Object resource = new KubernetesSerialization(new ObjectMapper(), false)
-                .unmarshal(yaml, type);
+        Object resource = new KubernetesSerialization(new ObjectMapper(), false).unmarshal(yaml, type);
         reported.addAll(ResourceSymptoms.of((MoorageResource<?, ?>) resource, Instant.now()));
     }
 

@@ -86,7 +86,11 @@ class TroubleTableTest {
                         .setError("confirm")
                         .setFailingSinceMs(1));
             case MOVER_UNAVAILABLE -> List.of(s -> s.moverAnswers = false);
-            case OPERATOR_SILENT -> List.of(s -> s.jobs.setSecondsSinceAssignment(121), s -> s.resource("ScheduledBackup", "metadata: {name: a, creationTimestamp: '2020-01-01T00:00:00Z'}"));
+            case OPERATOR_SILENT ->
+                List.of(
+                        s -> s.jobs.setSecondsSinceAssignment(121),
+                        s -> s.resource(
+                                "ScheduledBackup", "metadata: {name: a, creationTimestamp: '2020-01-01T00:00:00Z'}"));
             case STATE_UNKNOWN -> List.of(s -> s.kubernetesAnswers = false);
             case CLUSTER_DEGRADED ->
                 List.of(s -> s.status("StorageCluster", "coldStores: [{store: {name: c}, warning: w}]"));
@@ -96,7 +100,10 @@ class TroubleTableTest {
             case COLD_STORE_MOVING ->
                 List.of(s -> s.status("StorageCluster", "coldStores: [{store: {name: c}, problem: p, movedTo: u}]"));
             case LACKED_AT_PROMOTION -> List.of(s -> s.status("Volume", "replication: {lackedAtPromotion: [k]}"));
-            case PAUSED -> List.of(s -> s.resource("Volume", "moorage.io/pause: 'true'", ""), s -> s.resource("StorageCluster", "metadata: {name: a}\nspec: {paused: true}"));
+            case PAUSED ->
+                List.of(
+                        s -> s.resource("Volume", "moorage.io/pause: 'true'", ""),
+                        s -> s.resource("StorageCluster", "metadata: {name: a}\nspec: {paused: true}"));
         };
     }
 

@@ -63,7 +63,9 @@ final class ClusterConditions {
                 problem.orElse(new Explanation("Whole", "all replicas of all groups are up to date")));
         setSpaceLow(
                 conditions,
-                StorageClusterSpecBuilder.builder(cluster.getSpec()).nodes(DesiredNodes.of(cluster)).build(),
+                StorageClusterSpecBuilder.builder(cluster.getSpec())
+                        .nodes(DesiredNodes.of(cluster))
+                        .build(),
                 nodes,
                 round.promisedBytes,
                 NodeLoss.lackOfRoom(round.membershipPolicy(), round.snapshot),
@@ -211,7 +213,11 @@ final class ClusterConditions {
                     "FormatWaits",
                     round.format.waitsFor().get());
         } else {
-            conditions.set(Moorage.PROGRESSING, false, "Settled", NodeAutoscaler.describeChoice(round.cluster).orElse("nothing to change"));
+            conditions.set(
+                    Moorage.PROGRESSING,
+                    false,
+                    "Settled",
+                    NodeAutoscaler.describeChoice(round.cluster).orElse("nothing to change"));
         }
     }
 

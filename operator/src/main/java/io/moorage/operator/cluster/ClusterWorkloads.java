@@ -131,15 +131,16 @@ final class ClusterWorkloads {
                 .map(node -> node.info().orElseThrow().getName())
                 .collect(Collectors.toSet());
         RollingUpdate update = RollingUpdate.decide(
-                round.cluster,
-                nodes.get(),
-                round.nodePods,
-                new RollingUpdate.NodesHealth(
-                        answering,
-                        round.snapshot.nodesWithoutLeader(),
-                        round.groupProblems.stream().findFirst()),
-                round.turn.waitsFor(),
-                round.now).sparingDisks(round.cluster, round.claims, round.now);
+                        round.cluster,
+                        nodes.get(),
+                        round.nodePods,
+                        new RollingUpdate.NodesHealth(
+                                answering,
+                                round.snapshot.nodesWithoutLeader(),
+                                round.groupProblems.stream().findFirst()),
+                        round.turn.waitsFor(),
+                        round.now)
+                .sparingDisks(round.cluster, round.claims, round.now);
         round.update = Optional.of(update);
         round.updateWaits |= update.isHeld();
         round.busy |= update.status().isPresent() && !round.updateWaits;

@@ -103,14 +103,16 @@ record NodeAutoscaler(int nodes, String reason) {
     /** Says why the cluster differs from spec.nodes. The operator cannot see a {@code kubectl scale} to the value that the field has. */
     static Optional<String> describeChoice(StorageCluster cluster) {
         return DesiredNodes.annotationFor(cluster, DesiredNodes.of(cluster))
-                .map(choice -> "autoscaling has chosen " + choice + " storage nodes; to return to spec.nodes, remove the annotation " + DesiredNodes.ANNOTATION);
+                .map(choice -> "autoscaling has chosen " + choice
+                        + " storage nodes; to return to spec.nodes, remove the annotation " + DesiredNodes.ANNOTATION);
     }
 
     /** Says that spec.nodes has replaced the choice. Even a raised spec.nodes can then remove nodes. */
     static Optional<String> describeOverride(StorageCluster cluster) {
         return DesiredNodes.annotation(cluster)
                 .filter(any -> describeChoice(cluster).isEmpty())
-                .map(choice -> "the cluster gets the " + DesiredNodes.of(cluster) + " storage nodes of spec.nodes, which replaces the choice of autoscaling (" + choice + ")");
+                .map(choice -> "the cluster gets the " + DesiredNodes.of(cluster)
+                        + " storage nodes of spec.nodes, which replaces the choice of autoscaling (" + choice + ")");
     }
 
     /** Whether the Volumes stay within spec.storage.overcommitPercent with one node less. */

@@ -466,7 +466,8 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         Optional<NodeAutoscaler> change = NodeAutoscaler.decide(round.cluster, status, settled, round.now);
         String time = round.now.truncatedTo(ChronoUnit.SECONDS).toString();
         NodeAutoscaler.record(round.cluster, change, time, kubernetes);
-        NodeAutoscaler.describeOverride(round.cluster).ifPresent(what -> events.warning(round.cluster, "AutoscalingOverridden", what));
+        NodeAutoscaler.describeOverride(round.cluster)
+                .ifPresent(what -> events.warning(round.cluster, "AutoscalingOverridden", what));
         if (change.isEmpty()) {
             return status;
         }

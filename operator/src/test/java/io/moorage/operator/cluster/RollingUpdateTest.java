@@ -48,7 +48,12 @@ class RollingUpdateTest {
     @Test
     void restartsNoPodWhoseClaimIsBeingDeleted() {
         StorageCluster cluster = SnapshotBuilder.cluster(3);
-        var claims = List.of(new PersistentVolumeClaimBuilder().withNewMetadata().withName("data-main-node-1").withDeletionTimestamp(NOW.toString()).endMetadata().build());
+        var claims = List.of(new PersistentVolumeClaimBuilder()
+                .withNewMetadata()
+                .withName("data-main-node-1")
+                .withDeletionTimestamp(NOW.toString())
+                .endMetadata()
+                .build());
         for (boolean isReady : List.of(true, false)) {
             RollingUpdate update = decide(cluster, FINE, pod(0, "old", true), pod(1, "old", isReady));
             assertThat(update.sparingDisks(cluster, List.of(), NOW).restart()).hasSize(1);
