@@ -44,7 +44,7 @@ YAML
 wait_for "$patience" "the cluster has four nodes" settled 4
 apply_manifest 4
 equal "spec.nodes" "$(nodes)" 3
-equal "the choice of autoscaling" "$(choice)" "4 instead of 3"
+equal "the choice of autoscaling" "$(choice)" "nodes=4,spec.nodes=3"
 wait_for "$patience" "volume photos is Ready" volume_complete photos 3
 start_client
 start_load

@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * How many storage nodes a cluster should have: spec.nodes, unless autoscaling has chosen another number.
  *
- * <p>spec.nodes belongs to the user's manifest, so autoscaling records its choice in an annotation, such as "4 instead of 3". The choice
+ * <p>spec.nodes belongs to the user's manifest, so autoscaling records its choice in an annotation, such as "nodes=4,spec.nodes=3". The choice
  * counts only while spec.nodes has the second number, so scaling by hand overrides it. Unlike the status, an annotation survives the
  * restore of a backup of Kubernetes. The choice also outlasts spec.autoscaling, so that turning autoscaling off removes no node.
  */
@@ -17,7 +17,7 @@ public final class DesiredNodes {
     public static final String ANNOTATION = "moorage.io/autoscaled-nodes";
 
     /** The first number has the range of spec.nodes. */
-    private static final Pattern CHOICE = Pattern.compile("([1-9][0-9]?|100) instead of ([0-9]{1,3})");
+    private static final Pattern CHOICE = Pattern.compile("nodes=([1-9][0-9]?|100),spec\\.nodes=([0-9]{1,3})");
 
     private DesiredNodes() {}
 
@@ -43,6 +43,6 @@ public final class DesiredNodes {
     /** Returns the value of the annotation that asks for a number of nodes; empty if spec.nodes has that number. */
     public static Optional<String> annotationFor(StorageCluster cluster, int nodes) {
         int inSpec = cluster.getSpec().nodes();
-        return nodes == inSpec ? Optional.empty() : Optional.of(nodes + " instead of " + inSpec);
+        return nodes == inSpec ? Optional.empty() : Optional.of("nodes=" + nodes + ",spec.nodes=" + inSpec);
     }
 }

@@ -634,7 +634,7 @@ class KubernetesRestTest {
     void repeatedRemovalOfAnAutoscaledNodeConcernsOnlyThatNode() throws Exception {
         StorageCluster before = storageCluster();
         StorageCluster scaled = storageCluster();
-        scaled.getMetadata().getAnnotations().put(DesiredNodes.ANNOTATION, "4 instead of 3");
+        scaled.getMetadata().getAnnotations().put(DesiredNodes.ANNOTATION, "nodes=4,spec.nodes=3");
         scaled.setSpec(StorageClusterSpecBuilder.builder(before.getSpec())
                 .autoscaling(new NodeAutoscaling(3, 4, null, null))
                 .build());

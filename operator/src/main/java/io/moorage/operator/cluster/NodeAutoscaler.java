@@ -103,7 +103,7 @@ record NodeAutoscaler(int nodes, String reason) {
     /** Says why the cluster differs from spec.nodes. The operator cannot see a {@code kubectl scale} to the value that the field has. */
     static Optional<String> describeChoice(StorageCluster cluster) {
         return DesiredNodes.annotationFor(cluster, DesiredNodes.of(cluster))
-                .map(choice -> "autoscaling has chosen " + choice
+                .map(choice -> "autoscaling has chosen " + DesiredNodes.of(cluster)
                         + " storage nodes; to return to spec.nodes, remove the annotation " + DesiredNodes.ANNOTATION);
     }
 

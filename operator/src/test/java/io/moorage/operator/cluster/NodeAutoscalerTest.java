@@ -84,12 +84,12 @@ class NodeAutoscalerTest {
             cluster.setSpec(StorageClusterSpecBuilder.builder().nodes(3).build());
             assertThat(DesiredNodes.of(cluster)).as("without autoscaling").isEqualTo(4);
             assertThat(NodeAutoscaler.describeChoice(cluster).orElseThrow())
-                    .contains("4 instead of 3", DesiredNodes.ANNOTATION);
+                    .contains("4 storage nodes", DesiredNodes.ANNOTATION);
             assertThat(NodeAutoscaler.describeOverride(cluster)).isEmpty();
             cluster.setSpec(manifest.nodes(5).build());
             assertThat(DesiredNodes.of(cluster)).as("scaled by hand").isEqualTo(5);
             assertThat(NodeAutoscaler.describeOverride(cluster).orElseThrow())
-                    .contains("5 storage nodes", "4 instead of 3");
+                    .contains("5 storage nodes", "nodes=4,spec.nodes=3");
             NodeAutoscaler.record(cluster, Optional.empty(), NOW.toString(), client);
             assertThat(DesiredNodes.of(client.resource(cluster).get()))
                     .as("scaled back by hand")

@@ -105,7 +105,7 @@ class AdmissionPolicyTest {
     @Test
     void allowsDroppingTheChoiceOfAutoscaling() throws Exception {
         Map<String, Object> before =
-                cluster(Map.of("annotations", Map.of(DesiredNodes.ANNOTATION, "4 instead of 3")), Map.of());
+                cluster(Map.of("annotations", Map.of(DesiredNodes.ANNOTATION, "nodes=4,spec.nodes=3")), Map.of());
 
         assertThat(refusal(before, cluster(Map.of(), Map.of()))).isEmpty();
         assertThat(refusal(before, cluster(Map.of("annotations", Map.of("other", "a")), Map.of())))
