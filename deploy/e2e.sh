@@ -11,6 +11,7 @@
 #   E2E_CSI            false: leave out e2e/csi.sh, which needs privileged pods and /dev/fuse; true
 #   E2E_HELM           false: leave out e2e/helm.sh, which needs Helm 4; true
 #   E2E_TUTORIALS      false: leave out e2e/tutorials.sh, which needs curl, aws and the local ports 8000 and 9000; true
+#   E2E_TROUBLES       false: leave out e2e/troubles.sh, which needs promtool; true
 #   E2E_NEXT_IMAGE     image for the rolling update; by default only configuration and resources change
 #   E2E_TREE           directory to store; docs, charts and sources of this checkout
 #   E2E_BULK_MIB       MiB of random data to store beside the tree; 192 (docs/performance.md: 1024)
@@ -406,6 +407,8 @@ number "the namespace was deleted in $((SECONDS - made)) s"
 
 summary
 
+if [ "${E2E_TROUBLES:-true}" = true ]; then "$home/deploy/e2e/troubles.sh"; fi
+if [ -n "$machines" ]; then "$home/deploy/e2e/nodes.sh"; fi
 if [ "${E2E_HELM:-true}" = true ]; then "$home/deploy/e2e/helm.sh"; fi
 if [ "${E2E_TUTORIALS:-true}" = true ]; then "$home/deploy/e2e/tutorials.sh"; fi
 if [ "${E2E_CSI:-true}" = true ]; then "$home/deploy/e2e/csi.sh"; fi
