@@ -28,7 +28,7 @@
       @if(visit.lacksAdministration())
         <p class="note">This port serves only data. The console on the administration port has the rest.</p>
       @endif
-      <div class="account" data-user="${visit.principal().name()}">
+      <div class="account" data-user="${visit.principal().personId()}">
         <span title="${visit.principal().credential()}"><strong>${visit.principal().name()}</strong><small>${BuildVersion.CURRENT}</small></span>
         <button type="button" id="sign-out" class="quiet" hx-post="sign-out" aria-label="Sign out" title="Sign out">@template.parts.icon("exit")</button>
       </div>

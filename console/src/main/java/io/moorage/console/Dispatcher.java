@@ -111,7 +111,7 @@ public final class Dispatcher implements ConsoleHost.Pages {
                     .header("X-CSRF-Token", visit.csrfToken())
                     .header(
                             "X-Moorage-User",
-                            PercentCoding.encode(visit.principal().name()));
+                            PercentCoding.encode(visit.principal().personId()));
             throw new Problem(
                     403, "forbidden", "this page belongs to another login; copy what you typed, and reload the page");
         }

@@ -45,6 +45,7 @@ public final class TestCodeFlow {
         server.createContext("/authorize", this::authorize);
         server.createContext("/token", this::redeem);
         server.createContext("/userinfo", this::describeUser);
+        server.createContext("/overloaded", exchange -> answer(exchange, 429, Map.of()));
         server.createContext("/logout", exchange -> answer(exchange, 200, Map.of("session", "ended")));
     }
 

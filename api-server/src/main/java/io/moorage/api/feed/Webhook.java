@@ -32,8 +32,17 @@ record Webhook(
         List<String> owners,
         List<NotificationRule> rules,
         Author author) {
-    /** Who has created a webhook, and when, in seconds since 1970. */
+    /** Who has created a webhook, and the time from which a revocation of the user's keys ends it, in seconds since 1970. */
     record Author(SignIn signIn, long epochSeconds) {
+        /** Uses no clock: a revoked key works until this server learns of the revocation, and may create a webhook meanwhile. */
+        static Author of(Principal creator) {
+            long lastRevocation = creator.users().stream()
+                    .mapToLong(user -> user.keysRevoked().getEpochSecond())
+                    .max()
+                    .orElse(0);
+            return new Author(creator.signIn(), lastRevocation + 1);
+        }
+
         static Author now(SignIn signIn) {
             return new Author(signIn, Instant.now().getEpochSecond());
         }
@@ -66,7 +75,7 @@ record Webhook(
                 start,
                 creator.users().stream().map(User::name).toList(),
                 rules,
-                Author.now(creator.signIn()));
+                Author.of(creator));
     }
 
     Webhook withAuthor(Author known) {

@@ -75,6 +75,11 @@ public record Principal(
         return of(SignIn.ofKeyId(accessKeyId, List.of(user.incarnation())), "access key " + accessKeyId, only, only);
     }
 
+    /** Returns a text that differs between the members of a group, and stays the same when a person's groups change. */
+    public String personId() {
+        return signIn.usedToken() ? signIn.issuer() + " " + signIn.name() : name;
+    }
+
     public boolean isAnonymous() {
         return users.isEmpty();
     }

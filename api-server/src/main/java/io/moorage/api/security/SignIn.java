@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
  * @param name the person's name at the issuer, or the id of the access key
  * @param issuer "" for an access key
  * @param secretDigest tells the access key from a later one that is imported with the same id
- * @param subjects those of the token that a StorageUser listed; none for an access key
+ * @param subjects those of the token that a StorageUser listed, and its other groups unless they are too many; none for an access key
  * @param trust the settings of the issuer under which the token was accepted
  * @param users the incarnations of the users that were signed in
  */

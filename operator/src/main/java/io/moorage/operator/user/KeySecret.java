@@ -28,13 +28,15 @@ import java.util.stream.Stream;
  * @param created when the keys were created
  * @param former the keys before the last rotation, while they still work
  * @param formerUntil when the former keys stop working; present if and only if {@code former} is
+ * @param revoked when keys were last revoked; the epoch if never
  */
 record KeySecret(
         AccessKeyPair keys,
         String rotation,
         Instant created,
         Optional<AccessKeyPair> former,
-        Optional<Instant> formerUntil) {
+        Optional<Instant> formerUntil,
+        Instant revoked) {
     static final String USER_LABEL = "moorage.io/user";
 
     private static final String ID = "accessKeyId";
@@ -50,6 +52,7 @@ record KeySecret(
     private static final String FORMER_FINGERPRINT = "moorage.io/former-fingerprint";
     private static final String ROTATION = "moorage.io/rotation";
     private static final String CREATED = "moorage.io/rotation-time";
+    private static final String REVOKED = "moorage.io/revocation-time";
     private static final String FORMER_UNTIL = "moorage.io/former-expiration-time";
 
     /**
@@ -107,7 +110,8 @@ record KeySecret(
                 annotations.getOrDefault(ROTATION, ""),
                 instant(annotations.get(CREATED)).orElse(Instant.EPOCH),
                 former,
-                until));
+                until,
+                instant(annotations.get(REVOKED)).orElse(Instant.EPOCH)));
     }
 
     /**
@@ -130,6 +134,9 @@ record KeySecret(
         annotations.put(FINGERPRINT, keys.fingerprint());
         annotations.put(ROTATION, rotation);
         annotations.put(CREATED, created.toString());
+        if (revoked.isAfter(Instant.EPOCH)) {
+            annotations.put(REVOKED, revoked.toString());
+        }
         former.ifPresent(pair -> {
             data.put(FORMER_ID, encode(pair.id()));
             data.put(FORMER_SECRET, encode(pair.secret()));

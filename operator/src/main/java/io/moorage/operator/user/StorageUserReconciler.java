@@ -233,7 +233,8 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                     rotation == null ? "" : rotation,
                     now,
                     Optional.empty(),
-                    Optional.empty());
+                    Optional.empty(),
+                    revocationTime(user, present, now));
         }
         KeySecret keys = present.get();
         if (rotation != null && !rotation.equals(keys.rotation())) {
@@ -248,22 +249,45 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                                     ? "have ended"
                                     : "work for another " + user.getSpec().rotationGrace()));
             return grace.isZero()
-                    ? new KeySecret(AccessKeyPair.random(), rotation, now, Optional.empty(), Optional.empty())
+                    ? new KeySecret(
+                            AccessKeyPair.random(),
+                            rotation,
+                            now,
+                            Optional.empty(),
+                            Optional.empty(),
+                            revocationTime(user, present, now))
                     : new KeySecret(
                             AccessKeyPair.random(),
                             rotation,
                             now,
                             Optional.of(keys.keys()),
-                            Optional.of(now.plus(grace)));
+                            Optional.of(now.plus(grace)),
+                            keys.revoked());
         }
         if (keys.formerUntil().filter(until -> !until.isAfter(clock.instant())).isPresent()) {
             events.normal(
                     user,
                     "FormerKeysEnded",
                     "removed the former access key " + keys.former().orElseThrow());
-            return new KeySecret(keys.keys(), keys.rotation(), keys.created(), Optional.empty(), Optional.empty());
+            return new KeySecret(
+                    keys.keys(), keys.rotation(), keys.created(), Optional.empty(), Optional.empty(), keys.revoked());
         }
         return keys;
+    }
+
+    /** Returns {@link KeySecret#revoked} for new keys. Each revocation gets a later time than the last, by which webhooks recognize it. */
+    private static Instant revocationTime(StorageUser user, Optional<KeySecret> replaced, Instant now) {
+        Instant last = replaced.map(KeySecret::revoked)
+                .or(() -> Optional.ofNullable(user.getStatus())
+                        .map(StorageUserStatus::revocationTime)
+                        .map(Instant::parse))
+                .orElse(Instant.EPOCH);
+        if (!CustomResources.annotations(user)
+                .getOrDefault(Moorage.ROTATE_ANNOTATION, "")
+                .startsWith(Moorage.REVOKE_PREFIX)) {
+            return last;
+        }
+        return now.isAfter(last) ? now : last.plusSeconds(1);
     }
 
     private static boolean isSuspended(StorageUser user) {
@@ -297,8 +321,8 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                         wildcard.orElse(
                                 new Explanation("AsAsked", "the API servers enforce spec.grants and spec.suspended")));
         StorageUserStatusBuilder status = builder(user);
-        if (keys.rotation().startsWith(Moorage.REVOKE_PREFIX)) {
-            status.revocationTime(keys.created().toString());
+        if (keys.revoked().isAfter(Instant.EPOCH)) {
+            status.revocationTime(keys.revoked().toString());
         }
         return status.accessKeyId(keys.keys().id())
                 .secretRef(new Reference(secretName))

@@ -84,6 +84,14 @@ class StorageUserReconcilerTest {
         annotate("two");
         await().atMost(PATIENCE).until(() -> "two".equals(user().getStatus().rotation()));
         assertThat(user().getStatus().revocationTime()).isEqualTo(revoked);
+
+        kubernetes.stopOperator();
+        Secret saved = kubernetes.backUpAndDelete(Secret.class, "u");
+        kubernetes.create(kubernetes.backUpAndDelete(StorageUser.class, "u"));
+        kubernetes.create(saved);
+        start();
+        awaitReady("True KeysInSecret");
+        assertThat(user().getStatus().revocationTime()).as("after a restore").isEqualTo(revoked);
     }
 
     @Test

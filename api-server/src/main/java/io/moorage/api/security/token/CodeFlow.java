@@ -228,7 +228,8 @@ public final class CodeFlow {
         try {
             info = hasName && hasGroups ? Optional.empty() : client(issuer).userInfo(accessToken);
         } catch (IOException | ParseException e) {
-            if (!hasName) {
+            // A person who signs in without their groups escapes each Deny for those groups.
+            if (!hasName || e instanceof HttpsDocuments.IssuerOutageException) {
                 throw unavailable(issuer, Reasons.of(e));
             }
             // Some issuers have no groups, and refuse every request for UserInfo.

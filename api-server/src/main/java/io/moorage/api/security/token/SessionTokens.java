@@ -49,7 +49,7 @@ public final class SessionTokens {
     private static final int MAX_TOKEN_LENGTH = 12 * 1024;
 
     /** Longer claims are compressed, so that those of a person with many groups fit into a cookie or a header. */
-    private static final int MAX_PLAIN_CLAIMS_LENGTH = 2500;
+    private static final int MAX_PLAIN_CLAIMS_LENGTH = 2000;
 
     private static final int SECRET_BYTES = 30;
     private static final int ID_BITS = 80;

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -22,6 +23,9 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class SignIns {
+    /** A person may be in hundreds of groups, which no cookie holds. Limits the characters of their names together. */
+    private static final int MAX_KEPT_GROUPS_LENGTH = 1000;
+
     private final Users users;
     private final Supplier<List<OidcIssuer>> issuers;
 
@@ -33,14 +37,15 @@ public final class SignIns {
     /** Signs in the owner of a verified token. */
     public Principal begin(Identity identity) throws InvalidTokenException {
         return byToken(
-                new SignIn(identity.name(), identity.issuer(), "", identity.subjects(), identity.trust(), List.of()));
+                new SignIn(identity.name(), identity.issuer(), "", identity.subjects(), identity.trust(), List.of()),
+                false);
     }
 
     /** Returns the present rights of an earlier sign-in. */
     public Principal resume(SignIn signIn) throws InvalidTokenException {
         if (signIn.usedToken()) {
             checkIssuer(signIn);
-            return byToken(signIn);
+            return byToken(signIn, true);
         }
         return users.find(signIn.name())
                 .filter(key -> !key.user().suspended() && signIn.matches(key))
@@ -66,15 +71,18 @@ public final class SignIns {
     /**
      * Like {@link #resumeAs}, for work without an end, such as a webhook. It outlives the rotation of an access key, but not a revocation.
      *
-     * @param ordered in whole seconds
+     * @param endedFrom a revocation at this time or later ends the work
      */
-    public Principal resumeLasting(SignIn signIn, List<String> names, Instant ordered) throws InvalidTokenException {
+    public Principal resumeLasting(SignIn signIn, List<String> names, Instant endedFrom) throws InvalidTokenException {
         if (signIn.usedToken()) {
             return resumeAs(signIn, names);
         }
         List<User> named =
                 names.stream().flatMap(name -> users.byName(name).stream()).toList();
-        if (named.stream().anyMatch(user -> !user.keysRevoked().isBefore(ordered))) {
+        // A restored user has no status at first, so neither its key nor its revocations are known.
+        if (named.stream()
+                .anyMatch(user -> !user.keysRevoked().isBefore(endedFrom)
+                        || (user.accessKeyId().isEmpty() && !signIn.name().isEmpty()))) {
             return resumeAs(signIn, names);
         }
         List<User> acting = acting(signIn, named);
@@ -114,7 +122,7 @@ public final class SignIns {
         }
     }
 
-    private Principal byToken(SignIn signIn) throws InvalidTokenException {
+    private Principal byToken(SignIn signIn, boolean isResumed) throws InvalidTokenException {
         List<Subject> subjects = new ArrayList<>(signIn.subjects());
         Subject person = new Subject(Subject.Kind.USER, signIn.name());
         if (!isServiceAccount(signIn)) {
@@ -135,7 +143,7 @@ public final class SignIns {
         List<User> acting = acting(signIn, listing);
         boolean hasLostOwnUser =
                 signIn.subjects().contains(person) && own.stream().noneMatch(signIn::includes);
-        if (knowsUsers && (acting.isEmpty() || hasLostOwnUser)) {
+        if (isResumed && (acting.isEmpty() || hasLostOwnUser)) {
             throw InvalidTokenException.refused(
                     signIn,
                     "the StorageUser as which '" + signIn.name()
@@ -159,19 +167,24 @@ public final class SignIns {
                 listing);
     }
 
-    /** Keeps only the listed subjects, because a person may be in hundreds of groups, which no cookie holds. */
+    /** Keeps the listed subjects. Keeps the other groups too if they fit, so that a Deny for a later user of one binds the person. */
     private static SignIn withUsers(SignIn signIn, List<User> acting, List<User> listing) {
-        List<Subject> listed = listing.stream()
+        List<Subject> groups = signIn.subjects().stream()
+                .filter(subject -> subject.kind() == Subject.Kind.GROUP)
+                .toList();
+        boolean groupsFit =
+                groups.stream().mapToInt(group -> group.name().length()).sum() <= MAX_KEPT_GROUPS_LENGTH;
+        Stream<Subject> listed = listing.stream()
                 .flatMap(user -> user.subjects().stream())
                 .filter(subject -> signIn.subjects().contains(subject)
-                        || subject.equals(new Subject(Subject.Kind.USER, signIn.name())))
-                .distinct()
-                .toList();
+                        || subject.equals(new Subject(Subject.Kind.USER, signIn.name())));
         return new SignIn(
                 signIn.name(),
                 signIn.issuer(),
                 "",
-                listed,
+                Stream.concat(listed, groupsFit ? groups.stream() : Stream.empty())
+                        .distinct()
+                        .toList(),
                 signIn.trust(),
                 acting.stream().map(User::incarnation).toList());
     }

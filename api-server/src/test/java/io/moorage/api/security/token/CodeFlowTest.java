@@ -155,6 +155,14 @@ class CodeFlowTest {
     }
 
     @Test
+    void anOutageOfUserInfoSignsNobodyInWithoutGroups() {
+        configure("email", "");
+        issuer.splitClaims(Map.of("email", "ann@example.org"), Map.of())
+                .announce("userinfo_endpoint", server.issuer().url() + "/overloaded");
+        assertThatThrownBy(this::signIn).hasMessageContaining("HTTP 429");
+    }
+
+    @Test
     void scopesThatTheClientLacksAreLeftOut() throws Exception {
         issuer.limitScopes(
                 List.of("openid", "groups", "email", "profile", "roles"), List.of("openid", "profile", "email"));

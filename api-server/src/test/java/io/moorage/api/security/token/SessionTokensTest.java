@@ -3,6 +3,7 @@ package io.moorage.api.security.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.moorage.api.security.Principal;
 import io.moorage.api.security.SignIn;
 import io.moorage.api.security.token.SessionTokens.IssuedSession;
 import io.moorage.api.security.token.SessionTokens.Session;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
@@ -159,6 +161,44 @@ class SessionTokensTest {
                 tokens.issue(staff, "laptop", new SignIn("bob", "", "", groups, "", List.of("staff")), HOUR);
         assertThat(issued.token()).hasSizeLessThan(3000);
         assertThat(verify(issued)).isEqualTo(issued.session());
+    }
+
+    @Test
+    void aLaterUserOfAGroupBindsThePersonAndGivesNoRights() throws Exception {
+        List<Subject> groups = IntStream.range(0, 27)
+                .mapToObj(i -> new Subject(
+                        Subject.Kind.GROUP,
+                        UUID.nameUUIDFromBytes(new byte[] {(byte) i}).toString()))
+                .toList();
+        User staff = user("staff", false, groups.subList(0, 1));
+        users.put(staff);
+        Principal bob = signIn("bob", groups);
+        IssuedSession issued = tokens.issue(staff, "laptop", bob.signIn(), HOUR);
+        User contractors = user("contractors", false, groups.subList(1, 2));
+        users.put(contractors);
+        assertThat(issued.token()).hasSizeLessThan(3000);
+        assertThat(verify(issued).principal().boundUsers()).containsExactly(contractors, staff);
+        assertThat(new SignIns(users, List::of).resume(bob.signIn()).users()).containsExactly(staff);
+        assertThat(signIn("bob", groups).personId())
+                .isEqualTo(bob.personId())
+                .isNotEqualTo(signIn("eve", groups).personId());
+    }
+
+    private Principal signIn(String person, List<Subject> subjects) throws InvalidTokenException {
+        return new SignIns(users, List::of).begin(new TokenVerifier.Identity(person, "", subjects, Instant.MAX, ""));
+    }
+
+    @Test
+    void aSignInOfAnEarlierReleaseEndsWithThePersonsOwnUser() throws Exception {
+        List<Subject> subjects =
+                List.of(new Subject(Subject.Kind.USER, "bob"), new Subject(Subject.Kind.GROUP, "staff"));
+        users.put(user("bob", false, subjects.subList(0, 1)));
+        users.put(user("staff", false, subjects.subList(1, 2)));
+        SignIns signIns = new SignIns(users, List::of);
+        SignIn former = new SignIn("bob", "", "", subjects, "", List.of());
+        assertThat(signIns.resume(former).users()).hasSize(2);
+        users.delete("bob");
+        assertThatThrownBy(() -> signIns.resume(former)).isInstanceOf(InvalidTokenException.class);
     }
 
     private void refuse(IssuedSession issued, String message) {
