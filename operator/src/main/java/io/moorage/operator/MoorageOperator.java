@@ -92,7 +92,6 @@ public final class MoorageOperator implements AutoCloseable {
                                     .withLeaseNamespace(config.namespace().orElse(kubernetes.getNamespace()))
                                     .withLeaderCallbacks(
                                             new LeaderCallbacks(() -> {}, this::exitAfterLostLeadership, leader -> {}))
-                                    .withExitOnStopLeading(false)
                                     .build()));
         });
         events = new EventRecorder(kubernetes, clock);
