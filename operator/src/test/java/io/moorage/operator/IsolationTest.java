@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.authorization.v1.SelfSubjectRulesReviewBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
@@ -72,8 +73,32 @@ class IsolationTest {
                     Moorage.clientBuilder().withConfig(plain.getConfiguration()).build();
         }
         POISONS.forEach(poison -> create(poison.type, "listed", poison.spec));
+        // As in the chart, the operator must win an election first. The SDK asks for its rights before that.
+        mock.server()
+                .expect()
+                .post()
+                .withPath("/apis/authorization.k8s.io/v1/selfsubjectrulesreviews")
+                .andReturn(
+                        201,
+                        new SelfSubjectRulesReviewBuilder()
+                                .withNewStatus()
+                                .addNewResourceRule()
+                                .withApiGroups("*")
+                                .withResources("*")
+                                .withVerbs("*")
+                                .endResourceRule()
+                                .endStatus()
+                                .build())
+                .always();
         OperatorConfig config = new OperatorConfig(
-                Set.of(NAMESPACE), Optional.empty(), Optional.empty(), "moorage:test", Map.of(), false, 0, 0);
+                Set.of(NAMESPACE),
+                Optional.of(NAMESPACE),
+                Optional.of("moorage"),
+                "moorage:test",
+                Map.of(),
+                false,
+                0,
+                0);
         operator = new MoorageOperator(client, config, new SimpleMeterRegistry(), true);
         operator.start();
     }

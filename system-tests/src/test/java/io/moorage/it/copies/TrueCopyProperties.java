@@ -44,6 +44,10 @@ class TrueCopyProperties {
 
     @AfterContainer
     static void stop() throws Exception {
+        if (cluster == null) {
+            // A failure here would hide why the start has failed.
+            return;
+        }
         cluster.close();
         buckets.close();
         DiskDamage.deleteTree(directory);
