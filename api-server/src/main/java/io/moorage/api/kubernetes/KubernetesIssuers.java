@@ -11,8 +11,11 @@ import io.moorage.api.security.token.TokenVerifier.ClientSecret;
 import io.moorage.api.security.token.TokenVerifier.OidcIssuer;
 import io.moorage.crds.ApiSpec;
 import io.moorage.crds.StorageCluster;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.tls.CaCertificates;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -101,7 +104,8 @@ final class KubernetesIssuers {
                     ca.isPresent()
                             ? ""
                             : "issuer '" + issuer.issuer() + "' is not trusted, because its caConfigMap '"
-                                    + issuer.caConfigMap() + "' is missing or unreadable, or has no entry " + CA_ENTRY
+                                    + issuer.caConfigMap() + "' is missing or unreadable, or has no PEM certificate in "
+                                    + CA_ENTRY
                                     + "; create that ConfigMap, or correct its name in spec.api.oidc"));
         }
         return issuers;
@@ -131,9 +135,16 @@ final class KubernetesIssuers {
             ConfigMap found = kubernetes.resource(ConfigMap.class, configMap).get();
             Map<String, String> data = found == null || found.getData() == null ? Map.of() : found.getData();
             if (!data.getOrDefault(CA_ENTRY, "").isBlank()) {
+                CaCertificates.trustManagers(data.get(CA_ENTRY));
                 return Optional.of(data.get(CA_ENTRY));
             }
             LOG.warn("ConfigMap '{}' of an issuer in spec.api.oidc has no entry {}", configMap, CA_ENTRY);
+            return Optional.empty();
+        } catch (GeneralSecurityException e) {
+            LOG.warn(
+                    "ConfigMap '{}' of an issuer in spec.api.oidc has no valid certificate: {}",
+                    configMap,
+                    Reasons.of(e));
             return Optional.empty();
         } catch (KubernetesClientException e) {
             LOG.warn(

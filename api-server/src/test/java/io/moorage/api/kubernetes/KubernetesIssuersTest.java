@@ -80,6 +80,20 @@ class KubernetesIssuersTest {
                     .hasMessageContaining("caConfigMap 'missing'");
             assertThat(verifier.problems()).singleElement().asString().contains(url, "caConfigMap 'missing'");
             assertThat(new CodeFlow(verifier).issuersForPeople()).isEmpty();
+
+            client.resource(new ConfigMapBuilder()
+                            .withNewMetadata()
+                            .withName("path")
+                            .withNamespace("storage")
+                            .endMetadata()
+                            .withData(Map.of("ca.crt", "/etc/ca.pem"))
+                            .build())
+                    .create();
+            cluster = cluster(List.of(new OidcIssuer(url, "moorage-client", null, null, null, "path", null)));
+            assertThat(verifier.problems())
+                    .singleElement()
+                    .asString()
+                    .contains("caConfigMap 'path'", "no PEM certificate");
         }
     }
 

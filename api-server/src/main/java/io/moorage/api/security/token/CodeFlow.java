@@ -29,8 +29,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Signs a browser in at an OpenID Connect issuer: the authorization code flow (OpenID Connect Core 1.0, section 3.1) with PKCE (RFC 7636),
@@ -47,7 +45,6 @@ public final class CodeFlow {
     /** Marks the ID tokens of this flow, which are no bearer tokens. */
     static final String NONCE_PREFIX = "moorage-console.";
 
-    private static final Logger LOG = LoggerFactory.getLogger(CodeFlow.class);
     private static final Duration DISCOVERY_MAX_AGE = Duration.ofMinutes(1);
     private static final int RANDOM_BYTES = 32;
 
@@ -210,35 +207,38 @@ public final class CodeFlow {
                             Map.of("client_id", issuer.audience()))
                     .flatMap(parameters -> client.signOutUrl(parameters).stream())
                     .toList();
-            JWTClaimsSet described = withUserInfo(issuer, claims, issued.accessToken());
-            return new SignedIn(
-                    TokenVerifier.user(issuer, withGroupsOfAccessToken(issuer, described, issued.accessToken())),
-                    signOutUrls);
+            return new SignedIn(identify(issuer, claims, issued.accessToken()), signOutUrls);
         } catch (IOException | ParseException e) {
             throw unavailable(issuer, Reasons.of(e));
         }
     }
 
-    /** Adds the name and the groups if the ID token lacks them, as it may (OpenID Connect Core 1.0, section 5.4) and does at Okta. */
-    private JWTClaimsSet withUserInfo(OidcIssuer issuer, JWTClaimsSet claims, String accessToken)
-            throws InvalidTokenException {
-        boolean hasName = NestedClaims.find(claims, issuer.usernameClaim()) != null;
-        boolean hasGroups = NestedClaims.find(claims, issuer.groupsClaim()) != null;
-        Optional<JWTClaimsSet> info;
+    private Identity identify(OidcIssuer issuer, JWTClaimsSet claims, String accessToken) throws InvalidTokenException {
         try {
-            info = hasName && hasGroups ? Optional.empty() : client(issuer).userInfo(accessToken);
+            JWTClaimsSet described = withUserInfo(issuer, claims, accessToken);
+            return TokenVerifier.user(issuer, withGroupsOfAccessToken(issuer, described, accessToken));
         } catch (IOException | ParseException e) {
-            // A person who signs in without their groups escapes each Deny for those groups.
-            if (!hasName || e instanceof HttpsDocuments.IssuerOutageException) {
+            if (NestedClaims.find(claims, issuer.usernameClaim()) == null) {
                 throw unavailable(issuer, Reasons.of(e));
             }
-            // Some issuers have no groups, and refuse every request for UserInfo.
-            LOG.warn(
-                    "cannot ask issuer '{}' for the groups of a user: {}",
-                    issuer.url(),
-                    Reasons.foreign(Reasons.of(e)));
-            return claims;
+            // Some issuers have no groups, and refuse every request for UserInfo. SignIns knows whether groups matter.
+            JWTClaimsSet known = withGroupsOfAccessToken(issuer, claims, accessToken);
+            Identity identity = TokenVerifier.user(issuer, known);
+            return NestedClaims.find(known, issuer.groupsClaim()) != null
+                    ? identity
+                    : identity.withUnknownGroups("the issuer's UserInfo endpoint has failed ("
+                            + Reasons.foreign(Reasons.of(e)) + "); try again, or have the issuer put the claim '"
+                            + issuer.groupsClaim() + "' into the ID token");
         }
+    }
+
+    /** Adds the name and the groups if the ID token lacks them, as it may (OpenID Connect Core 1.0, section 5.4) and does at Okta. */
+    private JWTClaimsSet withUserInfo(OidcIssuer issuer, JWTClaimsSet claims, String accessToken)
+            throws InvalidTokenException, IOException, ParseException {
+        boolean hasName = NestedClaims.find(claims, issuer.usernameClaim()) != null;
+        boolean hasGroups = NestedClaims.find(claims, issuer.groupsClaim()) != null;
+        Optional<JWTClaimsSet> info =
+                hasName && hasGroups ? Optional.empty() : client(issuer).userInfo(accessToken);
         if (info.isEmpty()) {
             return claims;
         }

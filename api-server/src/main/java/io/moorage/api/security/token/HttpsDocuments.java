@@ -26,15 +26,6 @@ final class HttpsDocuments implements TokenVerifier.Documents {
     private static final Limits LIMITS =
             new Limits(Duration.ofSeconds(3), Duration.ofSeconds(3), Duration.ofSeconds(10), 0, 256 << 10);
 
-    /** The server has answered that it is overloaded or failing. */
-    static final class IssuerOutageException extends IOException {
-        private static final long serialVersionUID = 1L;
-
-        IssuerOutageException(String message) {
-            super(message);
-        }
-    }
-
     private final String caCertificates;
 
     /** Trusts the CA certificates in a PEM text, or those of the JDK if it is empty. */
@@ -66,10 +57,7 @@ final class HttpsDocuments implements TokenVerifier.Documents {
     }
 
     private static IOException refused(String url, Reply reply) {
-        String message = "HTTP " + reply.status() + " for " + Reasons.foreign(url);
-        return reply.status() == 429 || reply.status() >= 500
-                ? new IssuerOutageException(message)
-                : new IOException(message);
+        return new IOException("HTTP " + reply.status() + " for " + Reasons.foreign(url));
     }
 
     private Reply send(String method, String url, Optional<Body> form, String authorization) throws IOException {

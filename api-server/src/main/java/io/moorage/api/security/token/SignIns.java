@@ -36,9 +36,25 @@ public final class SignIns {
 
     /** Signs in the owner of a verified token. */
     public Principal begin(Identity identity) throws InvalidTokenException {
-        return byToken(
-                new SignIn(identity.name(), identity.issuer(), "", identity.subjects(), identity.trust(), List.of()),
-                false);
+        SignIn signIn =
+                new SignIn(identity.name(), identity.issuer(), "", identity.subjects(), identity.trust(), List.of());
+        // A person who signs in without their groups would escape each Deny for those groups.
+        if (!identity.groupsProblem().isEmpty() && isAnyGroupListed(identity.issuer())) {
+            throw InvalidTokenException.refused(
+                    signIn, "the groups of '" + identity.name() + "' are unknown, because " + identity.groupsProblem());
+        }
+        return byToken(signIn, false);
+    }
+
+    private boolean isAnyGroupListed(String issuerUrl) {
+        List<String> prefixes = issuers.get().stream()
+                .filter(issuer -> issuer.url().equals(issuerUrl))
+                .map(OidcIssuer::prefix)
+                .toList();
+        return users.all().stream()
+                .flatMap(user -> user.subjects().stream())
+                .anyMatch(subject -> subject.kind() == Subject.Kind.GROUP
+                        && prefixes.stream().anyMatch(subject.name()::startsWith));
     }
 
     /** Returns the present rights of an earlier sign-in. */

@@ -40,10 +40,16 @@ public final class TokenVerifier {
      * @param name system:serviceaccount:NAMESPACE:NAME, or the user's name at the issuer
      * @param subjects what StorageUsers may list to let the token sign in
      * @param trust see {@link OidcIssuer#trust}; "" for a ServiceAccount
+     * @param groupsProblem why the person's groups are unknown, and the remedy; empty if they are known
      */
-    public record Identity(String name, String issuer, List<Subject> subjects, Instant expires, String trust) {
+    public record Identity(
+            String name, String issuer, List<Subject> subjects, Instant expires, String trust, String groupsProblem) {
         public Identity {
             subjects = List.copyOf(subjects);
+        }
+
+        Identity withUnknownGroups(String problem) {
+            return new Identity(name, issuer, subjects, expires, trust, problem);
         }
     }
 
@@ -216,7 +222,19 @@ public final class TokenVerifier {
                 subjects.add(new Subject(Subject.Kind.GROUP, issuer.prefix() + group));
             }
         }
-        return identity(issuer.prefix() + name, claims, subjects, issuer.trust());
+        Identity identity = identity(issuer.prefix() + name, claims, subjects, issuer.trust());
+        return isKeptElsewhere(claims, issuer.groupsClaim())
+                ? identity.withUnknownGroups("the token only refers to the claim '" + issuer.groupsClaim()
+                        + "'; have the issuer send fewer groups, such as those assigned to this application")
+                : identity;
+    }
+
+    /** Entra ID replaces a long list of groups by a reference (OpenID Connect Core 1.0, section 5.6.2), or by the claim hasgroups. */
+    private static boolean isKeptElsewhere(JWTClaimsSet claims, String claim) {
+        return NestedClaims.find(claims, claim) == null
+                && (NestedClaims.find(claims, "_claim_names." + claim) != null
+                        || (claim.equals("groups")
+                                && String.valueOf(claims.getClaim("hasgroups")).equals("true")));
     }
 
     /** Some issuers send a single group as a string. */
@@ -240,7 +258,7 @@ public final class TokenVerifier {
 
     private static Identity identity(String name, JWTClaimsSet claims, List<Subject> subjects, String trust) {
         return new Identity(
-                name, claims.getIssuer(), subjects, claims.getExpirationTime().toInstant(), trust);
+                name, claims.getIssuer(), subjects, claims.getExpirationTime().toInstant(), trust, "");
     }
 
     /** Returns the OpenID Connect issuers that are configured at present. */

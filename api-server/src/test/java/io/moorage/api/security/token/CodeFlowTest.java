@@ -7,9 +7,13 @@ import static org.awaitility.Awaitility.await;
 import io.moorage.api.security.token.CodeFlow.Attempt;
 import io.moorage.api.security.token.CodeFlow.SignedIn;
 import io.moorage.api.security.token.TokenVerifier.ClientSecret;
+import io.moorage.api.security.token.TokenVerifier.Identity;
 import io.moorage.api.security.token.TokenVerifier.OidcIssuer;
+import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.users.Users.Subject;
+import io.moorage.api.users.Users.User;
 import io.moorage.protocol.tls.CaCertificates;
+import io.moorage.testkit.FreePorts;
 import io.moorage.testkit.TestCertificates;
 import io.moorage.testkit.TestCodeFlow;
 import io.moorage.testkit.TestIssuer;
@@ -17,6 +21,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -155,11 +160,40 @@ class CodeFlowTest {
     }
 
     @Test
-    void anOutageOfUserInfoSignsNobodyInWithoutGroups() {
-        configure("email", "");
-        issuer.splitClaims(Map.of("email", "ann@example.org"), Map.of())
-                .announce("userinfo_endpoint", server.issuer().url() + "/overloaded");
-        assertThatThrownBy(this::signIn).hasMessageContaining("HTTP 429");
+    void noFailureOfUserInfoLiftsTheDenyOfAGroup() throws Exception {
+        issuer.splitClaims(Map.of(), Map.of());
+        String url = server.issuer().url();
+        for (String endpoint :
+                List.of(url + "/overloaded", url + "/userinfo", "https://localhost:" + FreePorts.one())) {
+            issuer.announce("userinfo_endpoint", endpoint);
+            assertRefusedOnceAGroupIsListed(signIn().identity(), "UserInfo");
+        }
+    }
+
+    @Test
+    void tooManyGroupsForATokenLiftNoDeny() throws Exception {
+        for (Map<String, Object> claims : List.<Map<String, Object>>of(
+                Map.of("_claim_names", Map.of("groups", "src1")), Map.of("hasgroups", true))) {
+            issuer.splitClaims(claims, Map.of("sub", "ann"));
+            assertRefusedOnceAGroupIsListed(signIn().identity(), "fewer groups");
+            issuer.splitClaims(claims, Map.of("sub", "ann", "groups", "staff"));
+            assertThat(signIn().identity().groupsProblem()).isEmpty();
+        }
+    }
+
+    private void assertRefusedOnceAGroupIsListed(Identity identity, String reason) throws Exception {
+        UsersInMemory users = new UsersInMemory();
+        SignIns signIns = new SignIns(users, tokens::issuers);
+        users.put(userOf(Subject.Kind.USER, "ann"));
+        assertThat(signIns.begin(identity).name()).isEqualTo("ann");
+        users.put(userOf(Subject.Kind.GROUP, "contractors"));
+        assertThatThrownBy(() -> signIns.begin(identity))
+                .hasMessageContainingAll("groups of 'ann' are unknown", reason);
+    }
+
+    private static User userOf(Subject.Kind kind, String name) {
+        return new User(
+                name, name, false, ClusterRole.NONE, List.of(), List.of(new Subject(kind, name)), Instant.EPOCH);
     }
 
     @Test

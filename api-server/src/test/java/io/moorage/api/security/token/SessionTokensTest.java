@@ -185,7 +185,8 @@ class SessionTokensTest {
     }
 
     private Principal signIn(String person, List<Subject> subjects) throws InvalidTokenException {
-        return new SignIns(users, List::of).begin(new TokenVerifier.Identity(person, "", subjects, Instant.MAX, ""));
+        return new SignIns(users, List::of)
+                .begin(new TokenVerifier.Identity(person, "", subjects, Instant.MAX, "", ""));
     }
 
     @Test

@@ -73,6 +73,7 @@ class TokenVerifierTest {
                         cluster.url(),
                         List.of(new Subject(Subject.Kind.SERVICE_ACCOUNT, "shop/checkout")),
                         expires,
+                        "",
                         ""));
     }
 
