@@ -16,15 +16,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Signs in and out at a real Keycloak on loopback. {@code bench/keycloak.sh} downloads Keycloak and runs this class. */
 class KeycloakJourney {
-    /** By default, Keycloak puts roles only into access tokens. The mapper adds them to the ID token, which the console reads. */
+    /** The client has the default mappers, which put roles only into the access token. */
     private static final String REALM = """
             {"realm": "staff", "enabled": true,
              "roles": {"realm": [{"name": "sales"}]},
              "users": [{"username": "ann", "enabled": true, "email": "ann@example.org", "firstName": "Ann", "lastName": "Lee",
                "realmRoles": ["sales"], "credentials": [{"type": "password", "value": "ann-password"}]}],
-             "clients": [{"clientId": "console", "publicClient": true, "redirectUris": ["CONSOLE/callback"],
-               "protocolMappers": [{"name": "roles", "protocol": "openid-connect", "protocolMapper": "oidc-usermodel-realm-role-mapper",
-                 "config": {"claim.name": "realm_access.roles", "multivalued": "true", "id.token.claim": "true"}}]}]}
+             "clients": [{"clientId": "console", "publicClient": true, "redirectUris": ["CONSOLE/callback"]}]}
             """;
 
     @TempDir
