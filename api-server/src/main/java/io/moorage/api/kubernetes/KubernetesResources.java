@@ -26,7 +26,6 @@ import io.moorage.crds.StorageClusterStatusBuilder;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.protocol.Reasons;
-import io.moorage.protocol.TimeScale;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.sdk.model.ClusterState;
 import io.moorage.sdk.model.ClusterState.ClusterCondition;
@@ -64,7 +63,7 @@ final class KubernetesResources implements ResourceAccess {
     private final ResourcePatcher patcher;
     private final boolean hasOperatorsRole;
     private final Supplier<Backups> backups;
-    private final Supplier<List<Symptom>> listed;
+    private final ListedSymptoms listed;
 
     KubernetesResources(
             KubernetesConnection kubernetes, ClusterWatch watch, KubernetesErrors errors, boolean hasOperatorsRole) {
@@ -73,9 +72,7 @@ final class KubernetesResources implements ResourceAccess {
         this.errors = errors;
         this.patcher = new ResourcePatcher(new KubernetesErrors(true));
         this.hasOperatorsRole = hasOperatorsRole;
-        this.listed = Suppliers.memoizeWithExpiration(
-                new ListedSymptoms(kubernetes, watch)::list,
-                TimeScale.pause(Duration.ofSeconds(BACKUPS_MAX_AGE_SECONDS)));
+        this.listed = new ListedSymptoms(kubernetes, watch);
         this.backups = Suppliers.memoizeWithExpiration(this::listBackups, Duration.ofSeconds(BACKUPS_MAX_AGE_SECONDS));
     }
 
@@ -112,7 +109,8 @@ final class KubernetesResources implements ResourceAccess {
                 .map(cluster -> ResourceSymptoms.of(cluster, Instant.now()))
                 .orElseGet(
                         () -> List.of(FindingKind.STATE_UNKNOWN.of("Kubernetes has not listed the StorageCluster"))));
-        found.addAll(watch.trouble().isEmpty() ? listed.get() : List.of(FindingKind.STATE_UNKNOWN.of(watch.trouble())));
+        found.addAll(
+                watch.trouble().isEmpty() ? listed.list() : List.of(FindingKind.STATE_UNKNOWN.of(watch.trouble())));
         return found;
     }
 

@@ -1,11 +1,6 @@
 package io.moorage.api.kubernetes;
 
-import com.google.common.base.Strings;
 import io.fabric8.kubernetes.api.model.HasMetadata;
-import io.fabric8.kubernetes.api.model.KubernetesResourceList;
-import io.fabric8.kubernetes.api.model.ListOptionsBuilder;
-import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.crds.Backup;
 import io.moorage.crds.CommonTypes.Reference;
@@ -15,37 +10,44 @@ import io.moorage.crds.ScheduledBackup;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageUser;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** Lists the resources that {@link ClusterWatch} does not watch, page by page, and keeps only their symptoms. */
+/** Lists the resources that {@link ClusterWatch} does not watch, and keeps only their symptoms. Thread-safe. */
 @NullMarked
-record ListedSymptoms(KubernetesConnection kubernetes, ClusterWatch watch) {
-    private static final long PAGE_SIZE = 500;
+final class ListedSymptoms {
+    private final KubernetesConnection kubernetes;
+    private final ClusterWatch watch;
+    private final List<PacedListing<?>> kinds;
+
+    ListedSymptoms(KubernetesConnection kubernetes, ClusterWatch watch) {
+        this.kubernetes = kubernetes;
+        this.watch = watch;
+        kinds = List.of(
+                listing(
+                        ScheduledBackup.class,
+                        schedule -> schedule.getSpec().volumes().isEmpty()
+                                || schedule.getSpec().volumes().stream().anyMatch(this::mayBeOwnVolume)),
+                listing(
+                        Backup.class,
+                        backup -> backup.getSpec().source() == null
+                                || mayBeOwnVolume(backup.getSpec().source().volumeRef())),
+                listing(
+                        Restore.class,
+                        restore -> mayBeOwnVolume(restore.getSpec().volumeRef())),
+                listing(
+                        Snapshot.class,
+                        snapshot -> mayBeOwnVolume(snapshot.getSpec().volumeRef())
+                                && mayBeOwnCluster(snapshot.getSpec().clusterRef())),
+                listing(
+                        StorageUser.class,
+                        user -> mayBeOwnCluster(user.getSpec().clusterRef())));
+    }
 
     List<Symptom> list() {
-        List<Symptom> found = new ArrayList<>();
-        add(
-                found,
-                ScheduledBackup.class,
-                schedule -> schedule.getSpec().volumes().isEmpty()
-                        || schedule.getSpec().volumes().stream().anyMatch(this::mayBeOwnVolume));
-        add(
-                found,
-                Backup.class,
-                backup -> backup.getSpec().source() == null
-                        || mayBeOwnVolume(backup.getSpec().source().volumeRef()));
-        add(found, Restore.class, restore -> mayBeOwnVolume(restore.getSpec().volumeRef()));
-        add(
-                found,
-                Snapshot.class,
-                snapshot -> mayBeOwnVolume(snapshot.getSpec().volumeRef())
-                        && mayBeOwnCluster(snapshot.getSpec().clusterRef()));
-        add(found, StorageUser.class, user -> mayBeOwnCluster(user.getSpec().clusterRef()));
-        return found;
+        return kinds.stream().flatMap(kind -> kind.symptoms().stream()).toList();
     }
 
     /** A resource whose Volume does not exist belongs to no cluster. All clusters of the namespace report it. */
@@ -57,24 +59,17 @@ record ListedSymptoms(KubernetesConnection kubernetes, ClusterWatch watch) {
         return cluster == null || kubernetes.cluster().equals(cluster.name());
     }
 
-    private <T extends MoorageResource<?, ?>> void add(List<Symptom> found, Class<T> type, Predicate<T> isOwn) {
-        ListOptionsBuilder options = new ListOptionsBuilder().withLimit(PAGE_SIZE);
-        try {
-            do {
-                KubernetesResourceList<T> page = kubernetes
+    private <T extends MoorageResource<?, ?>> PacedListing<T> listing(Class<T> type, Predicate<T> isOwn) {
+        return new PacedListing<>(
+                HasMetadata.getPlural(type),
+                options -> kubernetes
                         .client()
                         .resources(type)
                         .inNamespace(kubernetes.namespace())
-                        .list(options.build());
-                page.getItems().stream()
-                        .filter(each -> each.unreadable().isPresent() || each.getSpec() == null || isOwn.test(each))
-                        .forEach(each -> found.addAll(ResourceSymptoms.of(each, Instant.now())));
-                options.withContinue(
-                        page.getMetadata() == null ? null : page.getMetadata().getContinue());
-            } while (!Strings.isNullOrEmpty(options.getContinue()));
-        } catch (KubernetesClientException e) {
-            found.add(FindingKind.STATE_UNKNOWN.of(
-                    "the state of " + HasMetadata.getPlural(type) + " is not known: " + KubernetesErrors.text(e)));
-        }
+                        .list(options),
+                each -> each.unreadable().isPresent() || each.getSpec() == null || isOwn.test(each)
+                        ? ResourceSymptoms.of(each, Instant.now())
+                        : List.of(),
+                System::nanoTime);
     }
 }
