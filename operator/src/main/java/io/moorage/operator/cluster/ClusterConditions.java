@@ -155,8 +155,8 @@ final class ClusterConditions {
                     Moorage.READY,
                     true,
                     "Ready",
-                    groups.size() + " groups on " + round.snapshot.nodes().size()
-                            + " storage nodes serve reads and writes");
+                    groups.size() + " groups on " + round.snapshot.nodes().size() + " storage nodes serve reads"
+                            + (round.snapshot.fullNodes().isEmpty() ? " and writes" : ", but a disk is full"));
         }
     }
 

@@ -180,11 +180,7 @@ record VolumeAssessment(
             all.add(new Explanation(
                     "DiskFull", "a storage node of its group refuses new data, because its disk is full"));
         }
-        return all.isEmpty()
-                ? Optional.empty()
-                : Optional.of(new Explanation(
-                        all.get(0).reason(),
-                        String.join("; ", all.stream().map(Explanation::message).toList())));
+        return VolumeStatusAssembler.join(all);
     }
 
     /** Why parts of the volume have another number of replicas than the spec says. */

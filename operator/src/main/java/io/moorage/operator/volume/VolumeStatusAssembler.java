@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Builds the status of a Volume, and decides whether a new status is worth writing. Pure. */
 final class VolumeStatusAssembler {
@@ -35,6 +36,9 @@ final class VolumeStatusAssembler {
 
     /** Reasons of Degraded with which the spec is in effect nevertheless. */
     private static final Set<String> WARNINGS = Set.of("DiskFull", "ColdStoreFailing");
+
+    /** Reasons of Degraded that usually end by themselves, which can take days. */
+    private static final Set<String> PASSING = Set.of("DataNotReady", "ReplicasNotReady", "ReplicasChanging");
 
     /** Reasons that neither time nor a change of the StorageCluster resolves. */
     private static final Set<String> FINAL_REASONS = Set.of(
@@ -147,7 +151,9 @@ final class VolumeStatusAssembler {
                 assessment.progressing().isPresent(),
                 assessment.progressing().orElse(StatusConditions.IDLE));
         Optional<Explanation> degraded =
-                join(join(assessment.degraded(), lostKey), scheduleMistake(volume, cluster, now));
+                join(Stream.of(assessment.degraded(), lostKey, scheduleMistake(volume, cluster, now))
+                        .flatMap(Optional::stream)
+                        .toList());
         if (degraded.isPresent()) {
             conditions.set(Moorage.DEGRADED, true, degraded.get());
         } else if (assessment.volume().isPresent()) {
@@ -196,12 +202,21 @@ final class VolumeStatusAssembler {
     }
 
     /** Both messages, with the reason of the first. */
-    private static Optional<Explanation> join(Optional<Explanation> first, Optional<Explanation> second) {
-        return first.isEmpty() || second.isEmpty()
-                ? first.or(() -> second)
-                : Optional.of(new Explanation(
-                        first.get().reason(),
-                        first.get().message() + "; " + second.get().message()));
+    /** Joins problems into one. Its reason is the first, unless that raises no alert and would hide a mistake. */
+    static Optional<Explanation> join(List<Explanation> problems) {
+        return problems.stream()
+                .findFirst()
+                .map(first -> new Explanation(
+                        problems.stream()
+                                .map(Explanation::reason)
+                                .filter(reason -> PASSING.contains(first.reason())
+                                        && !PASSING.contains(reason)
+                                        && !WARNINGS.contains(reason))
+                                .findFirst()
+                                .orElse(first.reason()),
+                        String.join(
+                                "; ",
+                                problems.stream().map(Explanation::message).toList())));
     }
 
     /** Whether the statuses differ in more than usage and lag, which change all the time. */

@@ -1,0 +1,25 @@
+package io.moorage.operator.volume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.moorage.operator.common.Explanation;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+@NullMarked
+class VolumeStatusAssemblerTest {
+    @ParameterizedTest
+    @CsvSource({
+        "ReplicasChanging, InvalidSchedule, InvalidSchedule",
+        "DataNotReady, ColdStoreNotFound, ColdStoreNotFound",
+        "ReplicasChanging, ReplicasNotReady, ReplicasChanging",
+        "ReplicasNotReady, DiskFull, ReplicasNotReady",
+        "DiskFull, InvalidSchedule, DiskFull"
+    })
+    void replicasThatCatchUpHideNoMistake(String first, String second, String shown) {
+        assertThat(VolumeStatusAssembler.join(List.of(new Explanation(first, "a"), new Explanation(second, "b"))))
+                .contains(new Explanation(shown, "a; b"));
+    }
+}
