@@ -34,7 +34,7 @@ public enum FindingKind {
     COLD_STORE_FAILING(
             Severity.CRITICAL,
             "MoorageColdStoreFailing",
-            "Repair the access to the cold store, or bring back its objects."),
+            "Repair the access to the cold store, or bring back its objects and run `moorage fsck`."),
     CLAIM_DELETED(
             Severity.CRITICAL,
             "ClaimDeleted",
@@ -95,7 +95,9 @@ public enum FindingKind {
             "MoorageFinding",
             "Correct what the message names. The events of the resource have details."),
     REPLICAS_NOT_READY(
-            Severity.INFO, "MoorageReplicaLags", "Replicas catch up by themselves once their storage nodes run."),
+            Severity.INFO,
+            "MoorageReplicaLags",
+            "Replicas catch up by themselves once their storage nodes run. Data moves between groups unless spec.rebalancing.bytesPerSecond is 0."),
     DISK_FILLS_UP(
             Severity.INFO,
             "MoorageDiskFillsUp",

@@ -188,6 +188,11 @@ public final class HealthSurvey {
         for (Symptom each : all.stream()
                 .sorted(Comparator.comparing(Symptom::kind).thenComparing(Symptom::resource))
                 .toList()) {
+            if (each.kind() == FindingKind.DATA_UNAVAILABLE) {
+                // A replica cannot catch up on lost data, so the advice to wait for that would be wrong.
+                seen.add(List.of(FindingKind.REPLICAS_NOT_READY.reason(), each.resource()));
+                seen.add(List.of("DataNotReady", each.resource()));
+            }
             if (seen.add(List.of(each.reason(), each.resource()))) {
                 byReason.computeIfAbsent(Map.entry(each.kind(), each.reason()), key -> new ArrayList<>())
                         .add(each);

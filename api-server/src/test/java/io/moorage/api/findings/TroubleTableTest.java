@@ -40,7 +40,11 @@ class TroubleTableTest {
                         s -> s.phase = Phase.UNAVAILABLE,
                         s -> s.condition("StorageCluster", "Ready", "False", "GroupsNotReady"));
             case CLUSTER_NOT_READY -> List.of(s -> s.condition("StorageCluster", "Ready", "False", "Novel"));
-            case DATA_UNAVAILABLE -> List.of(s -> s.condition("Volume", "Ready", "False", "DataUnavailable"));
+            case DATA_UNAVAILABLE ->
+                List.of(s -> {
+                    s.condition("Volume", "Ready", "False", "DataUnavailable");
+                    s.condition("Volume", "Degraded", "True", "ReplicasNotReady");
+                });
             case VOLUME_LOCKED -> List.of(s -> s.condition("Volume", "Ready", "False", "KeyUnavailable"));
             case VOLUME_FULL ->
                 List.of(s -> s.stored.getUsageBuilder().setLogicalBytes(500).setKeptBytes(495));

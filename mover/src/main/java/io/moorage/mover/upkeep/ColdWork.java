@@ -60,6 +60,7 @@ public final class ColdWork implements SurveyJob.Finder {
 
     private final Set<Audited> cleanAudits = ConcurrentHashMap.newKeySet();
     private Set<String> formerStoreJobs = Set.of();
+    private Set<String> formerAuditsWithLoss = Set.of();
     private volatile Map<String, VolumeWish> formerWishes = Map.of();
 
     public ColdWork(AssignedCluster cluster, JobRunner runner) {
@@ -76,6 +77,7 @@ public final class ColdWork implements SurveyJob.Finder {
             return;
         }
         Map<String, VolumeWish> wishes = new HashMap<>();
+        Set<String> auditsWithLoss = new HashSet<>();
         present.forEachVolume((home, volume) -> {
             if (present.snapshot().group(home).orElseThrow().description().getStoreFormat() < StoreFormat.COLD_STORES) {
                 return;
@@ -100,13 +102,18 @@ public final class ColdWork implements SurveyJob.Finder {
                     .orElseThrow()
                     .membersWithColdLoss(volume.getId())
                     .isEmpty()) {
+                auditsWithLoss.add(audit.id());
                 Job recheck = new ColdRecheckJob(cluster, this, home, volume);
                 found.keep(recheck);
                 if (haveStoresChanged) {
                     found.wake(recheck.id());
                 }
+            } else if (formerAuditsWithLoss.contains(audit.id())) {
+                // The objects are back, and the store counts as failing until an audit has seen them.
+                found.wake(audit.id());
             }
         });
+        formerAuditsWithLoss = auditsWithLoss;
         wishes.keySet().stream()
                 .filter(id -> !Objects.equals(wishes.get(id), formerWishes.get(id)))
                 .forEach(found::wake);
