@@ -64,6 +64,10 @@ allow_pods() { k delete quota no-pods && start_operator; }
 stop_node() { stop_pods main-node-2; }
 stop_mover() { stop_pods --selector app.kubernetes.io/component=mover; }
 stop_majority_and_operator() { stop_operator && stop_pods main-node-1 main-node-2; }
+stop_majority() { stop_pods main-node-1 main-node-2; }
+# A storage node refuses to start with this timeout.
+break_config() { change '"config":{"raft.election-timeout":"1ms"},"updateStrategy":{"nodeTimeout":"1m"}'; }
+restore_config() { change '"config":null,"updateStrategy":{"nodeTimeout":"15m"}'; }
 withdraw_rights() { stop_operator && k delete rolebinding main-api; }
 
 step "a healthy cluster has no findings"
@@ -80,10 +84,13 @@ server=$(k get pods --selector app.kubernetes.io/component=api-server --output '
 wait_for "$patience" "there is no finding" is_well
 call console/sign-in --fail --data-urlencode "key=${key%%:*}" --data-urlencode "secret=${key#*:}" >/dev/null
 
-trouble ClaimDeleted critical StorageCluster/main 201 delete_claim delete_its_pod in_console in_status
-trouble NodesSilent warning StorageCluster/main 201 stop_node allow_pods in_console in_status
-trouble MoverUnavailable warning StorageCluster/main 201 stop_mover allow_pods in_console
-trouble StateUnknown warning StorageCluster/main 201 withdraw_rights start_operator in_console
-trouble OperatorSilent warning StorageCluster/main 201 stop_operator start_operator in_console
-trouble NoLeader critical Volume/photos 503 stop_majority_and_operator allow_pods
+# Each row ends with its FindingKind, which TroubleRowsTest reads.
+trouble ClaimDeleted critical StorageCluster/main 201 delete_claim delete_its_pod in_console in_status # CLAIM_DELETED
+trouble NodesSilent warning StorageCluster/main 201 stop_node allow_pods in_console in_status # REPLICAS_LOST
+trouble MoverUnavailable warning StorageCluster/main 201 stop_mover allow_pods in_console # MOVER_UNAVAILABLE
+trouble StateUnknown warning StorageCluster/main 201 withdraw_rights start_operator in_console # STATE_UNKNOWN
+trouble OperatorSilent warning StorageCluster/main 201 stop_operator start_operator in_console # OPERATOR_SILENT
+trouble UpdateStuck warning StorageCluster/main 201 break_config restore_config in_console in_status # UPDATE_STUCK
+trouble PodsRefused critical StorageCluster/main 503 stop_majority allow_pods in_status # CLUSTER_NOT_READY
+trouble NoLeader critical Volume/photos 503 stop_majority_and_operator allow_pods # NO_LEADER
 summary

@@ -108,12 +108,14 @@ public final class ServeProcess implements AutoCloseable {
 
     /** Runs a command in this JVM, and returns what it prints. */
     String moorage(int exitCode, String... arguments) {
+        return moorage(Map.of("MOORAGE_DATA", data.toString()), exitCode, arguments);
+    }
+
+    static String moorage(Map<String, String> variables, int exitCode, String... arguments) {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         PrintStream printer = new PrintStream(printed, true, UTF_8);
         int actual = MoorageCommand.run(
-                new Console(InputStream.nullInputStream(), printer, printer, false),
-                Map.of("MOORAGE_DATA", data.toString()),
-                arguments);
+                new Console(InputStream.nullInputStream(), printer, printer, false), variables, arguments);
         assertThat(actual).as(printed.toString(UTF_8)).isEqualTo(exitCode);
         return printed.toString(UTF_8);
     }

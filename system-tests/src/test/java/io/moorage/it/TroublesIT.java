@@ -1,19 +1,20 @@
 package io.moorage.it;
 
+import static io.moorage.it.TroubledServer.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
-import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.moorage.admin.findings.FindingKind;
 import io.moorage.sdk.model.Finding;
 import io.moorage.testkit.FiringAlerts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.awaitility.core.ThrowingRunnable;
+import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -21,7 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Causes troubles in {@code moorage serve}, checks that all places show the same findings, follows the remedies, and sees the findings end.
- * All troubles exist together, so that one must not hide another. deploy/e2e/troubles.sh has those that need Kubernetes.
+ * All troubles exist together, so that one must not hide another. {@link TroubleTrials} has the slow ones, and deploy/e2e/troubles.sh
+ * has those that need Kubernetes.
  */
 @NullMarked
 class TroublesIT {
@@ -30,7 +32,7 @@ class TroublesIT {
 
     /** A row of the table. {@code putStatus} answers the write of a new file to its volume, or else to a healthy one. */
     private record Trouble(
-            String resource, String reason, String severity, int putStatus, Executable cause, Executable remedy) {
+            String resource, String reason, FindingKind kind, int putStatus, Executable cause, Executable remedy) {
         String volume() {
             return resource.startsWith("Volume/") ? resource.substring("Volume/".length()) : "plain";
         }
@@ -44,56 +46,56 @@ class TroublesIT {
                 new Trouble(
                         "Volume/bytes",
                         "VolumeFull",
-                        "critical",
+                        FindingKind.VOLUME_FULL,
                         507,
                         () -> fill(server, "bytes", "--quota=1MiB", 1 << 20),
                         () -> server.process.moorage(0, "volume", "set", "bytes", "--quota=2MiB")),
                 new Trouble(
                         "Volume/entries",
                         "VolumeFull",
-                        "critical",
+                        FindingKind.VOLUME_FULL,
                         507,
                         () -> fill(server, "entries", "--quota-entries=1", 1),
                         () -> server.process.moorage(0, "volume", "set", "entries", "--quota-entries=9")),
                 new Trouble(
                         "Volume/nearly",
                         "VolumeNearlyFull",
-                        "warning",
+                        FindingKind.VOLUME_NEARLY_FULL,
                         201,
                         () -> fill(server, "nearly", "--quota=1MiB", 1_000_000),
                         () -> server.process.moorage(0, "rm", "nearly:filler")),
                 new Trouble(
                         "Volume/lonely",
                         "SiteNotFound",
-                        "warning",
+                        FindingKind.REPLICATION_UNHEALTHY,
                         201,
                         () -> server.patch("Volume/lonely", "{'spec':{'replicateTo':{'site':'absent'}}}"),
                         () -> server.patch("Volume/lonely", "{'spec':{'replicateTo':null}}")),
                 new Trouble(
                         "Snapshot/early",
                         "VolumeNotFound",
-                        "warning",
+                        FindingKind.RESOURCE_FAILING,
                         201,
                         () -> server.create("Snapshot/early", "volumeRef: {name: late}"),
                         () -> server.process.moorage(0, "volume", "create", "late")),
                 new Trouble(
                         SCHEDULE,
                         "BackupFailing",
-                        "warning",
+                        FindingKind.BACKUP_FAILING,
                         201,
                         () -> runScheduleWithoutPassword(server),
-                        () -> server.createPassword("password")),
+                        () -> server.putSecret("password", Map.of("key", "a long password of the test's repository"))),
                 new Trouble(
                         CLUSTER,
                         "CertificateExpires",
-                        "critical",
+                        FindingKind.CERTIFICATE_EXPIRES_SOON,
                         201,
                         () -> server.issueCertificate(Duration.ofHours(1)),
                         () -> server.issueCertificate(Duration.ofDays(1))),
                 new Trouble(
                         CLUSTER,
                         "CertificateNotUsable",
-                        "warning",
+                        FindingKind.RESTART_UNSAFE,
                         201,
                         () -> {
                             eventually(() -> assertThat(server.findings())
@@ -128,7 +130,7 @@ class TroublesIT {
     @Test
     void everyPlaceShowsEachTroubleUntilItsRemedyIsFollowed() throws Throwable {
         FiringAlerts alerts = new FiringAlerts();
-        try (TroubledServer server = new TroubledServer(directory)) {
+        try (TroubledServer server = new TroubledServer(directory, "bytes,entries,nearly,lonely,plain")) {
             List<Trouble> table = table(server);
             awaitFindings(server, List.of());
             for (Trouble trouble : table) {
@@ -140,7 +142,10 @@ class TroublesIT {
                         .as(trouble.resource())
                         .isEqualTo(trouble.putStatus());
                 eventually(() -> assertIsShown(server, trouble));
-                alerts.expect(server.get("/storage/metrics"), trouble.reason(), trouble.severity());
+                alerts.expect(
+                        server.get("/storage/metrics"),
+                        trouble.reason(),
+                        trouble.kind().severity());
             }
             assertThat(server.get("/storage/metrics"))
                     .contains(
@@ -172,38 +177,20 @@ class TroublesIT {
                 .filteredOn(finding -> !finding.reason().equals("DisksFilling"))
                 .extracting(Finding::resource, Finding::reason, Finding::severity)
                 .containsExactlyInAnyOrderElementsOf(troubles.stream()
-                        .map(each -> tuple(each.resource(), each.reason(), each.severity()))
+                        .map(each -> tuple(
+                                each.resource(), each.reason(), each.kind().severity()))
                         .toList()));
     }
 
     private static void assertIsShown(TroubledServer server, Trouble trouble) throws Exception {
         JsonNode status = server.status(trouble.resource());
         assertThat(status.findValuesAsText("reason")).contains(trouble.reason());
-        List<String> remedies = server.findings().stream()
-                .filter(each -> each.reason().equals(trouble.reason()))
-                .map(Finding::remedy)
-                .toList();
-        assertThat(remedies).isNotEmpty();
-        String title = trouble.resource() + ", " + trouble.reason();
-        assertThat(server.process.moorage(0, "status")).contains(title).contains(remedies);
-        assertThat(server.overview()).contains(title).doesNotContain("All is well");
-        assertThat(server.get("/storage/metrics"))
-                .contains("reason=\"" + trouble.reason() + "\",resource=\"" + trouble.resource());
+        server.assertShows(trouble.kind(), trouble.resource(), trouble.reason());
         if (trouble.resource().startsWith("Volume/")) {
-            assertThat(server.process.moorage(0, "volume", "show", trouble.volume()))
-                    .contains(title)
-                    .contains(remedies);
             assertThat(status.toString().contains("reads and writes")).isEqualTo(trouble.putStatus() == 201);
             assertThat(status.findValuesAsText("reason"))
                     .as("Helm does not wait")
                     .contains("Applied");
         }
-    }
-
-    private static void eventually(ThrowingRunnable assertion) {
-        await().atMost(Duration.ofMinutes(2))
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(500))
-                .untilAsserted(assertion);
     }
 }
