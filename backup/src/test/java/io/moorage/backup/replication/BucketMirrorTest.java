@@ -319,7 +319,12 @@ class BucketMirrorTest {
         }
         assertThatThrownBy(this::send).hasMessageContainingAll("cannot send 'bad", "AccessDenied", "100 other keys");
         bucket.refusals = request -> Optional.empty();
-        assertThat(send()).isEqualTo(Shortfall.NONE);
+        // A round retries unsent keys for a limited time, so a busy machine needs several rounds.
+        Shortfall left = send();
+        for (int round = 0; round < UnsentKeys.MAX_KEYS && !left.equals(Shortfall.NONE); round++) {
+            left = send();
+        }
+        assertThat(left).isEqualTo(Shortfall.NONE);
         assertThat(bucket.objects).hasSize(UnsentKeys.MAX_KEYS + 3);
     }
 

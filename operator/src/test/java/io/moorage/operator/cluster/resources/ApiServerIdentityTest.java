@@ -15,7 +15,9 @@ class ApiServerIdentityTest {
         Map<String, String> role = Map.of("eks.amazonaws.com/role-arn", "arn:aws:iam::111122223333:role/cold");
         StorageCluster cluster = Examples.minimal();
         Map<String, String> before = podAnnotations(cluster);
-        assertThat(before.keySet()).filteredOn(name -> name.startsWith("moorage.io/")).containsOnly(StorageNodeStatefulSet.CONFIG_HASH);
+        assertThat(before.keySet())
+                .filteredOn(name -> name.startsWith("moorage.io/"))
+                .containsOnly(StorageNodeStatefulSet.CONFIG_HASH);
         cluster.setSpec(StorageClusterSpecBuilder.builder(cluster.getSpec())
                 .api(ApiSpecBuilder.builder(cluster.getSpec().api())
                         .serviceAccountAnnotations(role)
