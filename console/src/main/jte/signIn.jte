@@ -11,7 +11,7 @@
       @for(var issuer : page.issuers())
         <form hx-post="${Href.to("sign-in-at-issuer", "issuer", issuer.url(), "audience", issuer.audience(), "next", page.next())}" method="post">
           <input type="hidden" name="callback" value="callback" data-url>
-          <button class="wide">Continue with ${issuer.url().substring("https://".length()).replaceFirst("/.*", "")}${page.issuers().size() > 1 ? " (" + issuer.audience() + ")" : ""}</button>
+          <button class="wide">Continue with ${issuer.url().substring("https://".length()).replaceFirst("/.*", "")}${page.issuers().size() > 1 ? " (" + issuer.prefix() + issuer.audience() + ")" : ""}</button>
         </form>
       @endfor
       @if(!page.issuers().isEmpty())<p class="or">or</p>@endif

@@ -42,12 +42,12 @@
     <section id="uploads" class="card" hidden>
       <div class="line"><h2 aria-live="polite"></h2><button type="button" class="link" data-upload="stop"></button></div>
       <progress max="1" value="0" aria-label="Progress of the upload"></progress>
-      <p class="muted" data-upload="detail"></p>
       <div data-upload="conflict" hidden>
         <p></p>
         <div class="actions"><button type="button" data-upload="keep">Keep existing</button><button type="button" class="destroy" data-upload="replace">Replace</button></div>
       </div>
       <ul data-upload="failures"></ul>
+      <p class="muted" data-upload="detail"></p>
       <pre data-upload="command"></pre>
     </section>
     <p id="toast" role="alert"></p>

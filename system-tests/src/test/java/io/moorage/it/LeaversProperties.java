@@ -1,6 +1,7 @@
 package io.moorage.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.common.base.Splitter;
@@ -164,13 +165,17 @@ class LeaversProperties {
                 LeaverScene scene = new LeaverScene(issuer, 2, true, 1, false)) {
             scene.credentials.workingAfter(() -> scene.apply(Revocation.DENY_BY_PRINCIPAL, 1));
             scene.credentials.workingAfter(() -> scene.apply(Revocation.SUSPEND, 0));
+            assertThatThrownBy(() -> issuer.signIn(List.of()));
+            await().until(() -> lines.stream()
+                    .anyMatch(line -> line.contains("/console/callback") && line.contains("\"status\":401")));
             await().until(() -> lines.stream()
                             .filter(line -> line.contains("\"path\":\"/console/shared"))
                             .count()
                     == 2);
             assertThat(lines)
                     .filteredOn(line -> !line.contains("\"user\":\"admin\"")
-                            && line.matches(".*(" + scene.volume + "\\b|/console/shared|/console/download).*"))
+                            && line.matches(".*(" + scene.volume
+                                    + "\\b|/console/shared|/console/download|/console/callback).*"))
                     .hasSizeGreaterThan(10)
                     .allMatch(line -> line.contains("\"person\":\"ann\",\"issuer\":\"https://localhost:"));
         }

@@ -103,7 +103,7 @@ final class KubernetesIssuers {
                             : issuer.clientSecretRef().name(),
                     ca.isPresent()
                             ? ""
-                            : "issuer '" + issuer.issuer() + "' is not trusted, because its caConfigMap '"
+                            : "issuer '" + issuer.issuer() + "': it is not trusted, because its caConfigMap '"
                                     + issuer.caConfigMap() + "' is missing or unreadable, or has no PEM certificate in "
                                     + CA_ENTRY
                                     + "; create that ConfigMap, or correct its name in spec.api.oidc"));

@@ -105,7 +105,7 @@ public final class SignInPage {
                     flow.begin(visit.required("issuer"), visit.required("audience"), visit.required("callback")),
                     next(visit));
         } catch (InvalidTokenException e) {
-            throw e.answeredBy(refused(Reasons.of(e)));
+            throw refused(Reasons.of(e));
         }
     }
 
@@ -142,7 +142,8 @@ public final class SignInPage {
             begin(visit, flow.complete(pending.attempt(), visit.required("code")));
             visit.redirect(pending.next());
         } catch (InvalidTokenException e) {
-            throw e.answeredBy(refused(Reasons.of(e)));
+            visit.exchange().audit().setRefused(e.signIn());
+            throw refused(Reasons.of(e));
         }
     }
 

@@ -201,7 +201,7 @@ class ConsoleJourneys {
             tab.page.fill("textarea", "mine");
             put("photos", "typed/b.txt", "theirs");
             tab.press("Share").press("Create link").reports("shared?token=");
-            tab.press("Save text").shows(".error", "the file has changed");
+            tab.press("Save text").shows(".error", "the file has changed").check("conflict");
             assertThat(tab.page.inputValue("textarea")).isEqualTo("mine");
 
             tab.open("settings?volume=photos").fill("Labels", "kept=yes");
@@ -447,6 +447,8 @@ class ConsoleJourneys {
                     .contains("soup");
             tab.follow("menu.txt")
                     .press("Share")
+                    .shows("dialog[open]", "as it is now")
+                    .check("share")
                     .press("Create link")
                     .reports("for 24 h", "/tools/storage/console/shared?token=");
             assertThat(tab.page.context().cookies()).singleElement().satisfies(cookie -> {
