@@ -55,6 +55,19 @@ jobs:
           path: |
             system-tests/target/damage/*/finding-*/transcript
             system-tests/target/damage/*/finding-*/store/run/*.log
+  troubles:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: 17
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq faketime prometheus rsync
+      - run: sudo --preserve-env=JAVA_HOME,PATH bench/troubles.sh
   keycloak:
     runs-on: ubuntu-latest
     timeout-minutes: 30

@@ -1,0 +1,48 @@
+package io.moorage.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.moorage.admin.findings.FindingKind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
+
+/** Most real troubles are caused at night or on Kubernetes, so this test reads their sources to notice a missing row at once. */
+@NullMarked
+class TroubleRowsTest {
+    private static final Pattern JAVA_ROW =
+            Pattern.compile("(?:new Trouble|awaitFinding|awaitCondition)\\([^()]*FindingKind\\.(\\w+),");
+    private static final Pattern SHELL_ROW = Pattern.compile("(?m)^trouble .* # (\\w+)$");
+
+    /** The kinds that are only simulated, and why. */
+    private static final Map<FindingKind, String> WITHOUT_ROW = Map.of(
+            FindingKind.CLOCK_SKEW, "one process has one clock, and troubles.sh must not set the clock of a machine",
+            FindingKind.REPLICAS_NOT_READY,
+                    "it needs several storage nodes, and troubles.sh takes only findings that raise an alert");
+
+    @Test
+    void eachKindOfFindingIsReallyCausedOrSaysWhyNot() throws IOException {
+        List<FindingKind> caused = new ArrayList<>(kinds("../deploy/e2e/troubles.sh", SHELL_ROW));
+        for (Class<?> table : List.of(TroublesIT.class, TroubleTrials.class)) {
+            caused.addAll(kinds("src/test/java/" + table.getName().replace('.', '/') + ".java", JAVA_ROW));
+        }
+        assertThat(caused).doesNotContainAnyElementsOf(WITHOUT_ROW.keySet());
+        caused.addAll(WITHOUT_ROW.keySet());
+        assertThat(caused)
+                .as("add a row to TroubleTrials or to deploy/e2e/troubles.sh")
+                .contains(FindingKind.values());
+    }
+
+    private static List<FindingKind> kinds(String file, Pattern row) throws IOException {
+        return row.matcher(Files.readString(Path.of(file)))
+                .results()
+                .map(match -> FindingKind.valueOf(match.group(1)))
+                .toList();
+    }
+}
