@@ -86,7 +86,7 @@ class ServeIT {
                     .list()
                     .getItems()
                     .forEach(secret -> secret.getData().forEach((name, value) -> {
-                        if (!name.matches("(?i).*(crt|endpoint|keyId)")) {
+                        if (!value.isEmpty() && !name.matches("(?i).*(crt|endpoint|keyId)")) {
                             secrets.add(value);
                             secrets.add(new String(Base64.getDecoder().decode(value), StandardCharsets.UTF_8).strip());
                         }
