@@ -201,7 +201,6 @@ final class VolumeStatusAssembler {
                         ScheduledSnapshots.fieldOf(volume) + ": " + mistake + "; no snapshots will be created"));
     }
 
-    /** Both messages, with the reason of the first. */
     /** Joins problems into one. Its reason is the first, unless that raises no alert and would hide a mistake. */
     static Optional<Explanation> join(List<Explanation> problems) {
         return problems.stream()
