@@ -127,7 +127,7 @@ final class LeaverScene implements AutoCloseable {
                 isTrusted = false;
             }
             case BLOCK_AT_ISSUER -> {
-                // The issuer tells nobody, and only stops giving new tokens.
+                // The issuer only stops issuing tokens, and does not notify Moorage.
             }
             case SIGN_OUT -> {
                 // A login that is refused cannot sign out.

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** Judges the certificates that a server presents, whoever has issued them. */
+/** Judges the certificates that a server presents, including those that the user supplies. */
 @NullMarked
 public final class ServedCertificates {
     /** The operator, cert-manager and certbot renew when a third of the lifetime is left. A sixth means that they have failed. */

@@ -23,7 +23,7 @@ import org.jspecify.annotations.NullMarked;
  * Links that let anyone download one file for a time. A link names its author, whose present rights decide each download. Unlike a presigned URL
  * it signs neither host nor path, so it works behind any proxy.
  *
- * <p>Nobody tells us when an issuer blocks a person. So the link of a person gives only the content that was shared. Thread-safe.
+ * <p>An issuer does not notify Moorage when it blocks a person. So the link of a person gives only the content that was shared. Thread-safe.
  */
 @NullMarked
 public final class SharedLinks {

@@ -57,7 +57,7 @@ import java.util.stream.Stream;
 @ControllerConfiguration(
         name = "storageuser",
         fieldManager = Names.OPERATOR,
-        // Otherwise the SDK may ignore the name of a deleted user for good: docs/development/upstream/operator-sdk.md.
+        // Otherwise the SDK may permanently ignore a deleted user's name: docs/development/upstream/operator-sdk.md.
         triggerReconcilerOnAllEvents = true,
         generationAwareEventProcessing = false,
         informer = @Informer(onUpdateFilter = UserChangeFilter.class))
