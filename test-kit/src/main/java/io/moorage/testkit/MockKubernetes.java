@@ -150,6 +150,12 @@ public final class MockKubernetes implements AutoCloseable {
         }
 
         @Override
+        public MockResponse handleWatch(String path) {
+            MockResponse response = super.handleWatch(path);
+            return response.withWebSocketUpgrade(new PromptlyClosingWatch(response.getWebSocketListener()));
+        }
+
+        @Override
         public MockResponse handleCreate(RecordedRequest request) {
             count(request);
             return super.handleCreate(request);
