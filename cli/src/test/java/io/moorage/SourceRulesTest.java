@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Searches the main sources for code that decides by the words of a message, and for further readers of YAML. */
+/** Searches the main sources for code that decides by the words of a message, and for copies of shared mechanisms. */
 class SourceRulesTest {
     private static final String SEARCH =
             "\\.(?:contains|startsWith|endsWith|matches|indexOf|replace|replaceFirst|replaceAll)\\(\\s*+";
@@ -100,6 +100,21 @@ class SourceRulesTest {
                         "read YAML with Documents; the local Kubernetes cannot import it, and parses only its own files itself")
                 .contains("Documents")
                 .isSubsetOf("Documents", "Bootstrap", "Kubeconfig", "ResourceCatalog");
+    }
+
+    @Test
+    void backOffsPluralsAndDurationsHaveOneImplementation() {
+        String delay = "(?:back_?off|pause|delay)\\w*";
+        assertThat(classesWith(Pattern.compile("(?i)<< \\(?(?:Math.min\\()?[\\w.]*(?:attempt|fail)|2 \\* " + delay + "|"
+                        + delay + "(?: <<| \\*=? 2\\b|\\.multipliedBy\\(2\\))")))
+                .as("use ExponentialBackoff; the SDK cannot import it, and S3Load imitates other clients")
+                .containsOnly("RetryBudget", "S3Load");
+        assertThat(classesWith(Pattern.compile("== 1\\s+\\? \"([ a-z]*)y?[ (]*\"\\s+: \"\\1(?:ie)?s\\b")))
+                .as("use Plurals, except in modules that cannot import it, and in results of the Raft log")
+                .containsOnly("VolumeInfo", "ManagedFields", "KeptEntries");
+        assertThat(classesWith(Pattern.compile("\\+ \" (?:min|h) ?\"")))
+                .as("use DurationText; only the command line shows two units")
+                .containsOnly("DurationText", "Units");
     }
 
     private static List<String> classesWith(Pattern code) {

@@ -1,6 +1,8 @@
 package io.moorage.protocol;
 
+import com.google.common.math.LongMath;
 import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
@@ -66,6 +68,24 @@ public final class DurationText {
             }
         }
         return text.isEmpty() ? "0s" : text.toString();
+    }
+
+    /** Rounds up to seconds, minutes or hours: "99 s", "2 min", "72 h". */
+    public static String roundedUp(long seconds) {
+        return inOneUnit(seconds, 100, RoundingMode.UP);
+    }
+
+    /** Rounds down to the largest unit that has a count of at least 2: "119 s", "2 min", "3 days". */
+    public static String roundedDown(long seconds) {
+        long days = seconds / 86_400;
+        return days < 2 ? inOneUnit(seconds, 120, RoundingMode.DOWN) : String.format(Locale.ROOT, "%,d days", days);
+    }
+
+    private static String inOneUnit(long seconds, long limit, RoundingMode rounding) {
+        if (seconds >= limit * 60) {
+            return LongMath.divide(seconds, 3600, rounding) + " h";
+        }
+        return seconds < limit ? seconds + " s" : LongMath.divide(seconds, 60, rounding) + " min";
     }
 
     private static Duration bounded(BigDecimal nanos, String text) {

@@ -199,4 +199,24 @@ class TypedValuesTest {
                     .isEqualTo(time);
         }
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "99,99 s,99 s",
+        "100,2 min,100 s",
+        "121,3 min,2 min",
+        "6000,2 h,100 min",
+        "172799,48 h,47 h",
+        "172800,48 h,2 days"
+    })
+    void durationsAreRoundedToOneUnit(long seconds, String up, String down) {
+        assertThat(DurationText.roundedUp(seconds)).isEqualTo(up);
+        assertThat(DurationText.roundedDown(seconds)).isEqualTo(down);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1,entry,1 entry", "0,entry,0 entries", "2,key,2 keys", "1200,file,1200 files"})
+    void nounsAgreeWithTheirNumber(long number, String noun, String text) {
+        assertThat(Plurals.count(number, noun)).isEqualTo(text);
+    }
 }

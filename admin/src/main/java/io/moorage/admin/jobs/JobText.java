@@ -2,6 +2,7 @@ package io.moorage.admin.jobs;
 
 import com.google.common.math.LongMath;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.DurationText;
 import io.moorage.protocol.v1.JobState;
 import io.moorage.protocol.v1.JobStatus;
 import java.util.Locale;
@@ -24,6 +25,6 @@ public final class JobText {
                         ? " of " + ByteSize.format(LongMath.saturatedAdd(job.getDoneBytes(), job.getLeftBytes()))
                         : "")
                 + (job.getBytesPerSecond() > 0 ? ", " + ByteSize.format(job.getBytesPerSecond()) + "/s" : "")
-                + (job.hasSecondsLeft() ? ", " + TimeLeft.roughly(job.getSecondsLeft()) + " left" : "");
+                + (job.hasSecondsLeft() ? ", " + DurationText.roundedUp(job.getSecondsLeft()) + " left" : "");
     }
 }

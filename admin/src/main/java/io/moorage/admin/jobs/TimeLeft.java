@@ -1,5 +1,7 @@
 package io.moorage.admin.jobs;
 
+import static io.moorage.protocol.DurationText.roundedUp;
+
 import java.time.Duration;
 import java.util.OptionalLong;
 import org.jspecify.annotations.NullMarked;
@@ -23,14 +25,6 @@ public final class TimeLeft {
                 : OptionalLong.of((long) Math.ceil(left * (observed.toMillis() / 1e3) / advanced));
     }
 
-    /** Rounds up to seconds, minutes or hours. */
-    public static String roughly(long seconds) {
-        if (seconds < 100) {
-            return seconds + " s";
-        }
-        return seconds < 100 * 60 ? (seconds + 59) / 60 + " min" : (seconds - 1) / 3600 + 1 + " h";
-    }
-
     /** Returns what is known of "reading the contents: 34%, 2 min left". */
     public static String describe(String stage, @Nullable Integer percent, @Nullable Long seconds) {
         return percent == null ? stage : stage + ": " + figures(percent, seconds);
@@ -38,6 +32,6 @@ public final class TimeLeft {
 
     /** Returns what is known of "34%, 2 min left"; "" without a percentage. */
     public static String figures(@Nullable Integer percent, @Nullable Long seconds) {
-        return percent == null ? "" : percent + "%" + (seconds == null ? "" : ", " + roughly(seconds) + " left");
+        return percent == null ? "" : percent + "%" + (seconds == null ? "" : ", " + roundedUp(seconds) + " left");
     }
 }

@@ -5,6 +5,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Plurals;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.Volume;
@@ -70,8 +71,7 @@ public final class MisplacedExtents {
         String reason = from.isClosed()
                 ? "the former is being removed"
                 : "volume " + volume.getSpec().getName() + " wants "
-                        + code.map(wanted -> "the erasure code " + wanted)
-                                .orElse(replicas + (replicas == 1 ? " replica" : " replicas"));
+                        + code.map(wanted -> "the erasure code " + wanted).orElse(Plurals.count(replicas, "replica"));
         return cluster.ledGroups().stream()
                 .filter(group -> code.map(group::canStoreShards).orElseGet(() -> group.canStoreFor(home, replicas))
                         && group.freePercent() >= SpaceBalance.MIN_FREE

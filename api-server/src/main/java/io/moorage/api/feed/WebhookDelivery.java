@@ -18,6 +18,7 @@ import io.moorage.client.kv.Kv.ChangeSet;
 import io.moorage.client.kv.Lock;
 import io.moorage.client.kv.Position;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.v1.ErrorCode;
 import java.net.InetAddress;
@@ -29,7 +30,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -54,7 +54,7 @@ public final class WebhookDelivery implements AutoCloseable {
     private static final long POLL_MS = 2000;
     private static final int MAX_SKIPPED_POLLS = 30;
     private static final long IDLE_MS = 300;
-    private static final long MAX_BACKOFF_MS = TimeUnit.MINUTES.toMillis(5);
+    private static final ExponentialBackoff BACK_OFF = ExponentialBackoff.ofSeconds(1, 300);
     private static final int BATCH = 100;
     /** Versions that an idle webhook may lag behind before its progress is stored. */
     private static final long MAX_UNSAVED_VERSIONS = 4096L * 1000;
@@ -280,8 +280,7 @@ public final class WebhookDelivery implements AutoCloseable {
             return 0;
         }
         save(name, progress.afterFailure(error), version);
-        long base = Math.max(1000, lastBackoff);
-        return Math.min(MAX_BACKOFF_MS, ThreadLocalRandom.current().nextLong(1000, base * 3));
+        return BACK_OFF.nextJitteredMs(lastBackoff);
     }
 
     /** @return "" if the receiver confirmed the events, else the error */

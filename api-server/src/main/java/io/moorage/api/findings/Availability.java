@@ -6,11 +6,11 @@ import io.moorage.admin.control.ControlPlane.ManagedNode;
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
-import io.moorage.admin.jobs.TimeLeft;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.DamagedReplicas;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.protocol.DurationText;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.NodeState;
@@ -120,7 +120,7 @@ public record Availability(
             if (aheadMs != 0) {
                 found.add(FindingKind.CLOCK_SKEW.of(
                         resource,
-                        "the clock of " + node.name() + " is " + TimeLeft.roughly(Math.abs(aheadMs) / 1000)
+                        "the clock of " + node.name() + " is " + DurationText.roundedUp(Math.abs(aheadMs) / 1000)
                                 + (aheadMs > 0 ? " ahead of" : " behind") + " the API server's"));
             }
         }

@@ -6,9 +6,9 @@ import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.ServedCertificates;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.admin.findings.VolumeLimits;
-import io.moorage.admin.jobs.TimeLeft;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.MoorageException;
+import io.moorage.protocol.DurationText;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.sdk.model.ClusterState;
@@ -168,7 +168,7 @@ public final class HealthSurvey {
                 .flatMap(cluster -> growth.get().flatMap(rate -> untilFull(cluster, rate)))
                 .filter(left -> left.compareTo(FULL_WITHIN) < 0)
                 .map(left -> FindingKind.DISK_FILLS_UP.of(
-                        "at the present growth, the disks are full in " + TimeLeft.roughly(left.toSeconds())));
+                        "at the present growth, the disks are full in " + DurationText.roundedUp(left.toSeconds())));
     }
 
     /** Returns how long the free space lasts; empty if the data does not grow, or the space is not known. */

@@ -2,7 +2,7 @@ package io.moorage.api.findings;
 
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
-import io.moorage.admin.jobs.TimeLeft;
+import io.moorage.protocol.DurationText;
 import io.moorage.protocol.v1.JobList;
 import io.moorage.protocol.v1.JobStatus;
 import java.time.Duration;
@@ -27,7 +27,7 @@ final class JobSymptoms {
         List<Symptom> found = new ArrayList<>();
         if (jobs.getSecondsSinceAssignment() > OPERATOR_PATIENCE.toSeconds()) {
             found.add(FindingKind.OPERATOR_SILENT.of("the operator has not looked after this cluster for "
-                    + TimeLeft.roughly(jobs.getSecondsSinceAssignment())
+                    + DurationText.roundedUp(jobs.getSecondsSinceAssignment())
                     + ", so nothing heals, and all conditions may be outdated"));
         }
         for (JobStatus job : jobs.getJobsList()) {

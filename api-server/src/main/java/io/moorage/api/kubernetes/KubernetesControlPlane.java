@@ -1,5 +1,7 @@
 package io.moorage.api.kubernetes;
 
+import static io.moorage.protocol.DurationText.roundedUp;
+
 import io.fabric8.kubernetes.api.model.Condition;
 import io.moorage.admin.audit.ContentCheck;
 import io.moorage.admin.audit.VolumeCheck;
@@ -11,7 +13,6 @@ import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.admin.control.ControlPlane.VolumeUpdate;
 import io.moorage.admin.control.GroupControl;
 import io.moorage.admin.control.ManagedVolume;
-import io.moorage.admin.jobs.TimeLeft;
 import io.moorage.api.cluster.ResourceAccess;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.security.token.TokenVerifier;
@@ -304,7 +305,7 @@ public final class KubernetesControlPlane implements ControlPlane {
                 .filter(moving -> moving.message() != null)
                 .map(moving -> moving.message() + "; " + ByteSize.format(moving.movedBytes()) + " done, about "
                         + ByteSize.format(moving.remainingBytes()) + " left"
-                        + (moving.remainingSeconds() > 0 ? ", " + TimeLeft.roughly(moving.remainingSeconds()) : ""))
+                        + (moving.remainingSeconds() > 0 ? ", " + roundedUp(moving.remainingSeconds()) : ""))
                 .orElse("");
     }
 

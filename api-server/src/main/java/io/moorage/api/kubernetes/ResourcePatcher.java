@@ -11,6 +11,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.client.MoorageException;
+import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
@@ -25,7 +26,7 @@ final class ResourcePatcher {
     private static final int ATTEMPTS = 6;
     private static final int CONFLICT = 409;
     private static final int NOT_FOUND = 404;
-    private static final long FIRST_BACKOFF_MS = 20;
+    private static final ExponentialBackoff BACK_OFF = new ExponentialBackoff(20, 640);
 
     private final KubernetesErrors errors;
 
@@ -168,7 +169,8 @@ final class ResourcePatcher {
 
     private static void backOff(int attempt) {
         try {
-            Thread.sleep(ThreadLocalRandom.current().nextLong(FIRST_BACKOFF_MS << attempt));
+            Thread.sleep(
+                    ThreadLocalRandom.current().nextLong(BACK_OFF.delay(attempt).toMillis()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, "interrupted");

@@ -7,6 +7,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeMarks;
+import io.moorage.protocol.Plurals;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MetadataItem;
 import java.time.Duration;
@@ -138,8 +139,7 @@ final class VolumeDeletion {
         if (entries > 0) {
             throw new MoorageException(
                     ErrorCode.ERROR_CODE_NOT_EMPTY,
-                    "volume '" + volume.name() + "' holds " + entries
-                            + (entries == 1 ? " entry" : " entries")
+                    "volume '" + volume.name() + "' holds " + Plurals.count(entries, "entry")
                             + "; delete them first, or use force, which deletes them all");
         }
     }

@@ -1,5 +1,7 @@
 package io.moorage.api.volumes;
 
+import static io.moorage.protocol.Plurals.count;
+
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
@@ -123,9 +125,5 @@ public final class RuleTexts {
             return " after " + count(days, "day");
         }
         return date == null ? "" : " from " + date + " on";
-    }
-
-    private static String count(int number, String noun) {
-        return number + " " + noun + (number == 1 ? "" : "s");
     }
 }

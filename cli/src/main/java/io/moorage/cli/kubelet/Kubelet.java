@@ -13,6 +13,7 @@ import io.moorage.localkubernetes.controllers.PodRunner;
 import io.moorage.localkubernetes.controllers.VolumeClaims;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.localkubernetes.server.RequestOptions;
+import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.Reasons;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -54,7 +55,7 @@ public final class Kubelet implements PodRunner {
     /** A start that comes within this time after the last one doubles the back-off. */
     private static final Duration FAST_RESTART = Duration.ofMinutes(2);
 
-    private static final Duration MAX_BACKOFF = Duration.ofMinutes(1);
+    private static final ExponentialBackoff BACK_OFF = ExponentialBackoff.ofSeconds(1, 60);
     /** Between rounds while all pods are ready. A round reads several files for each pod. */
     private static final Duration SETTLED_INTERVAL = Duration.ofSeconds(10);
 
@@ -300,7 +301,7 @@ public final class Kubelet implements PodRunner {
         }
         Instant now = clock.instant();
         boolean requested = record == null || files.isStartRequested(process.name());
-        if (!requested && now.isBefore(Instant.parse(record.started()).plus(backoff(record)))) {
+        if (!requested && now.isBefore(Instant.parse(record.started()).plus(BACK_OFF.delay(record.fast())))) {
             status.waiting(pod, "CrashLoopBackOff", "back-off: " + logEnd(process), record);
             return;
         }
@@ -349,12 +350,6 @@ public final class Kubelet implements PodRunner {
                 now.truncatedTo(ChronoUnit.SECONDS).toString(),
                 fast ? last.fast() + 1 : 0,
                 address);
-    }
-
-    /** Restart back-off, from the last start on: 1 s, doubling to 1 min. */
-    private static Duration backoff(PodFiles.StartRecord record) {
-        Duration backoff = Duration.ofSeconds(1L << Math.min(record.fast(), 6));
-        return backoff.compareTo(MAX_BACKOFF) > 0 ? MAX_BACKOFF : backoff;
     }
 
     private static String logEnd(ManagedProcess process) {

@@ -1,25 +1,23 @@
 package io.moorage.client.rpc;
 
 import io.moorage.client.MoorageException;
+import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Waits between the attempts of one call: 10 to 500 ms, at random, and never past the call's deadline. In the first 2 s,
- * in which most elections end, it waits at most 100 ms. The random spread is "decorrelated jitter" (Brooker,
- * "Exponential Backoff And Jitter", AWS Architecture Blog, 2015). Not thread-safe.
+ * in which most elections end, it waits at most 100 ms. Not thread-safe.
  */
 public final class Backoff {
-    private static final long MIN_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-    private static final long MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final long EARLY_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final ExponentialBackoff EARLY = new ExponentialBackoff(10, 100);
+    private static final ExponentialBackoff LATE = new ExponentialBackoff(10, 500);
     private static final long EARLY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final long startNanos = System.nanoTime();
     private final long deadlineNanos;
-    private long lastNanos = MIN_NANOS;
+    private long lastMs;
 
     public Backoff(Duration deadline) {
         this.deadlineNanos = startNanos + deadline.toNanos();
@@ -32,9 +30,8 @@ public final class Backoff {
 
     /** Waits. @return false, at once, if the deadline would pass meanwhile */
     public boolean pause(long atLeastMillis) {
-        long maxNanos = System.nanoTime() - startNanos < EARLY_NANOS ? EARLY_MAX_NANOS : MAX_NANOS;
-        lastNanos = Math.min(maxNanos, ThreadLocalRandom.current().nextLong(MIN_NANOS, lastNanos * 3 + 1));
-        long wait = Math.max(lastNanos, TimeUnit.MILLISECONDS.toNanos(atLeastMillis));
+        lastMs = (System.nanoTime() - startNanos < EARLY_NANOS ? EARLY : LATE).nextJitteredMs(lastMs);
+        long wait = TimeUnit.MILLISECONDS.toNanos(Math.max(lastMs, atLeastMillis));
         if (wait >= leftNanos()) {
             return false;
         }

@@ -1,6 +1,8 @@
 package io.moorage.console.web;
 
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.DurationText;
+import io.moorage.protocol.Plurals;
 import java.text.Normalizer;
 import java.time.Duration;
 import java.time.Instant;
@@ -56,7 +58,7 @@ public final class Words {
 
     /** Returns "1 file" or "1,200 files". */
     public static String count(long number, String singular) {
-        return number(number) + " " + (number == 1 ? singular : singular.replaceFirst("(?<![aeiou])y$", "ie") + "s");
+        return number(number) + " " + Plurals.noun(number, singular);
     }
 
     public static String rate(double perSecond) {
@@ -67,15 +69,8 @@ public final class Words {
         return whole <= 0 ? 0 : Math.round(100.0 * part / whole);
     }
 
-    /** Rounds down to the largest unit that has a count of at least 2. */
     public static String span(long seconds) {
-        if (seconds < 120) {
-            return seconds + " s";
-        }
-        if (seconds < 2 * 3600) {
-            return seconds / 60 + " min";
-        }
-        return seconds < 2 * 86_400 ? seconds / 3600 + " h" : count(seconds / 86_400, "day");
+        return DurationText.roundedDown(seconds);
     }
 
     /** Returns how long ago a time of RFC 3339 was, or how soon it comes. */

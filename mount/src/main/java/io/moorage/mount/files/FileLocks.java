@@ -10,6 +10,7 @@ import com.google.common.collect.TreeRangeSet;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.mount.state.SlotFile;
+import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.RangeLock;
 import io.moorage.protocol.v1.SetLockCall;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class FileLocks {
     private static final int CAPACITY = 8192;
-    private static final long MAX_BACK_OFF_MS = 250;
+    private static final ExponentialBackoff BACK_OFF = new ExponentialBackoff(2, 250);
 
     /** Fields of a slot. Its key is the number of the handle that the owner has used last. */
     private static final int FILE_ID = 1;
@@ -129,9 +130,9 @@ final class FileLocks {
         }
         try {
             caller.leaveWorkers();
-            long backOffMs = 1;
+            long backOffMs = 0;
             do {
-                backOffMs = Math.min(2 * backOffMs, MAX_BACK_OFF_MS);
+                backOffMs = BACK_OFF.nextMs(backOffMs);
                 seen = awaitUnlock(caller, stripe, seen, backOffMs);
             } while (!trySet(caller, handle, lock));
         } finally {

@@ -3,6 +3,7 @@ package io.moorage.mount.remote;
 import io.moorage.mount.control.ApiAccess;
 import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.linux.Errno;
+import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class MountClient {
-    private static final long MAX_SILENCE_MS = 20_000;
-    private static final long MAX_BACK_OFF_MS = 500;
+    private static final ExponentialBackoff MAX_SILENCE = ExponentialBackoff.ofSeconds(20, 320);
+    private static final ExponentialBackoff BACK_OFF = new ExponentialBackoff(10, 500);
     private static final Duration WARN_AFTER = Duration.ofSeconds(5);
 
     /** Rotated credentials may arrive a little after the old ones have ended. Until then, accepted writes must not be dropped. */
@@ -130,9 +131,9 @@ public final class MountClient {
         if (request.getSession() == 0) {
             request.setSession(session.getAsLong());
         }
-        long silenceMs = MAX_SILENCE_MS;
+        long silenceMs = MAX_SILENCE.firstMs();
         int serverFailures = 0;
-        for (long backOffMs = 0; ; backOffMs = Math.min(MAX_BACK_OFF_MS, Math.max(10, 2 * backOffMs))) {
+        for (long backOffMs = 0; ; backOffMs = BACK_OFF.nextMs(backOffMs)) {
             waiter.waitsFor("the cluster");
             waiter.sleep(backOffMs);
             waiter.check();
@@ -154,7 +155,7 @@ public final class MountClient {
                 }
                 if (e.stage != Transport.Stage.UNSENT && e.timedOut) {
                     // A rate limit may keep a server silent for longer.
-                    silenceMs = Math.min(2 * silenceMs, 16 * MAX_SILENCE_MS);
+                    silenceMs = MAX_SILENCE.nextMs(silenceMs);
                 }
                 if (e.stage != Transport.Stage.UNSENT && request.hasRequest()) {
                     request.getRequestBuilder().setAttempt(request.getRequest().getAttempt() + 1);

@@ -1,6 +1,6 @@
 package io.moorage.mover.jobs;
 
-import java.time.Duration;
+import io.moorage.protocol.ExponentialBackoff;
 import java.util.Locale;
 import org.jspecify.annotations.NullMarked;
 
@@ -85,8 +85,8 @@ public enum JobKind {
         return turn == Turn.WHOLE_ATTEMPT;
     }
 
-    /** Back-off begins at 1 s and doubles to this. A write lease must be renewed soon after a link is back. */
-    Duration maxBackOff() {
-        return Duration.ofSeconds(this == REPLICATION || this == SITE_ROLE || this == SURVEY ? 10 : 30);
+    /** The delays after failed steps. A write lease must be renewed soon after a link is back. */
+    ExponentialBackoff backOff() {
+        return ExponentialBackoff.ofSeconds(1, this == REPLICATION || this == SITE_ROLE || this == SURVEY ? 10 : 30);
     }
 }

@@ -1,7 +1,6 @@
 package io.moorage.mover.jobs;
 
 import com.google.common.base.Ascii;
-import com.google.common.collect.Comparators;
 import io.moorage.admin.jobs.TimeLeft;
 import io.moorage.mover.jobs.Job.Next;
 import io.moorage.protocol.Reasons;
@@ -19,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 /** What the runner knows about one job: its state, its failures, and its recent progress. Guarded by the runner. */
 @NullMarked
 final class JobRecord {
-    private static final Duration FIRST_BACK_OFF = Duration.ofSeconds(1);
     private static final long RATE_WINDOW_NANOS = TimeUnit.SECONDS.toNanos(20);
     private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int MAX_ERROR_CHARS = 4096;
@@ -90,9 +88,7 @@ final class JobRecord {
         failedAtBytes = Math.max(failedAtBytes, doneBytes);
         Optional<Duration> pause = cause instanceof JobFailure chosen
                 ? chosen.retryAfter()
-                : Optional.of(Comparators.min(
-                        FIRST_BACK_OFF.multipliedBy(1L << Math.min(failures(), 10)),
-                        job.kind().maxBackOff()));
+                : Optional.of(job.kind().backOff().delay(failures()));
         failure.setFailingSinceMs(failures() == 0 ? nowMs : failure.getFailingSinceMs())
                 .setFailures(failures() + 1)
                 .setError(Ascii.truncate(Reasons.of(cause), MAX_ERROR_CHARS, "..."))

@@ -1,17 +1,16 @@
 package io.moorage.mover.upkeep;
 
-import com.google.common.collect.Comparators;
 import io.moorage.admin.places.Places;
 import io.moorage.client.cold.ColdObjects;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.jobs.JobKind;
+import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Pace;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -23,13 +22,13 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class ColdRecheckJob extends UpkeepJob {
-    private static final Duration MAX_PAUSE = Duration.ofHours(6);
+    private static final ExponentialBackoff BACK_OFF = ExponentialBackoff.ofSeconds(30, 6 * 3600);
 
     private final ColdWork cold;
     private final GroupId home;
     private final long volumeId;
     private final Deque<StoredExtent> left = new ArrayDeque<>();
-    private Duration pause = Duration.ofSeconds(30);
+    private int rounds;
 
     ColdRecheckJob(AssignedCluster cluster, ColdWork cold, GroupId home, Volume volume) {
         super(
@@ -56,12 +55,7 @@ final class ColdRecheckJob extends UpkeepJob {
         } else {
             return Next.idle(SurveyJob.INTERVAL);
         }
-        if (!left.isEmpty()) {
-            return Next.MORE;
-        }
-        Next next = Next.idle(pause);
-        pause = Comparators.min(pause.multipliedBy(2), MAX_PAUSE);
-        return next;
+        return left.isEmpty() ? Next.idle(BACK_OFF.delay(rounds++)) : Next.MORE;
     }
 
     /** Reports a lasting loss again, for members that have joined the group since. */

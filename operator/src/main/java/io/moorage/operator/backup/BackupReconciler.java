@@ -30,6 +30,7 @@ import io.moorage.operator.common.RetryDelays;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.mover.Movers;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.Plurals;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.BackupResult;
 import io.moorage.protocol.v1.BackupWork;
@@ -236,10 +237,9 @@ public final class BackupReconciler implements Reconciler<Backup> {
         String size = ByteSize.formatQuantity(result.getLogicalBytes());
         Explanation ready = new Explanation(
                 "Complete",
-                "backup " + result.getId().substring(0, 8) + " has " + result.getEntries()
-                        + (result.getEntries() == 1 ? " entry (" : " entries (")
-                        + ByteSize.format(result.getLogicalBytes()) + "); " + ByteSize.format(result.getCopiedBytes())
-                        + " had changed and were read");
+                "backup " + result.getId().substring(0, 8) + " has " + Plurals.count(result.getEntries(), "entry")
+                        + " (" + ByteSize.format(result.getLogicalBytes()) + "); "
+                        + ByteSize.format(result.getCopiedBytes()) + " had changed and were read");
         List<String> unreadable = result.getUnreadableList();
         long count = Math.max(unreadable.size(), result.getMissingFiles());
         Explanation missing = new Explanation(

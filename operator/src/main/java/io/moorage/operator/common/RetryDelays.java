@@ -1,6 +1,7 @@
 package io.moorage.operator.common;
 
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.moorage.protocol.ExponentialBackoff;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -24,8 +25,7 @@ public final class RetryDelays {
         IMMEDIATE
     }
 
-    private static final Duration FIRST_BACK_OFF = Duration.ofMillis(500);
-    private static final Duration MAX_BACK_OFF = Duration.ofSeconds(30);
+    private static final ExponentialBackoff BACK_OFF = new ExponentialBackoff(500, 30_000);
     private static final Duration ROUTINE = Duration.ofSeconds(30);
     private static final Duration SOON = Duration.ofMillis(200);
     private static final Duration SHORTEST = Duration.ofMillis(1);
@@ -50,10 +50,8 @@ public final class RetryDelays {
 
     /** Back-off after a failed or incomplete attempt: 0.5 s, doubling to 30 s. */
     public Duration backOff(HasMetadata resource) {
-        int attempt =
-                attemptsByUid.merge(resource.getMetadata().getUid(), 1, (count, one) -> Math.min(count + one, 16));
-        long millis = Math.min(MAX_BACK_OFF.toMillis(), FIRST_BACK_OFF.toMillis() << (attempt - 1));
-        return withJitter(Duration.ofMillis(millis));
+        int attempt = attemptsByUid.merge(resource.getMetadata().getUid(), 1, Integer::sum);
+        return withJitter(BACK_OFF.delay(attempt - 1));
     }
 
     /** Another thread is fetching what this one needs: 0.2 s. */

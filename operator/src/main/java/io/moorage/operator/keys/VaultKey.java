@@ -11,6 +11,7 @@ import io.moorage.operator.keys.WrappingKey.Cause;
 import io.moorage.operator.keys.WrappingKey.UnusableKeyException;
 import io.moorage.operator.keys.WrappingKey.Unwrapped;
 import io.moorage.protocol.DataKey;
+import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.http.BoundedClient;
 import io.moorage.protocol.http.BoundedRequest;
@@ -39,8 +40,7 @@ final class VaultKey implements WrappingKey {
             new Limits(Duration.ofSeconds(5), Duration.ofSeconds(5), Duration.ofSeconds(15), 0, 16 << 10);
     private static final Pattern OTHER_KEY =
             Pattern.compile("message authentication failed|too old|too new|invalid key version");
-    private static final Duration MIN_LOGIN_PAUSE = Duration.ofMinutes(1);
-    private static final Duration MAX_LOGIN_PAUSE = Duration.ofHours(1);
+    private static final ExponentialBackoff LOGIN_BACK_OFF = ExponentialBackoff.ofSeconds(60, 3600);
     private static final Duration RENEWAL_RETRY = Duration.ofSeconds(10);
     private static final Duration DENIED_RENEWAL_RETRY = Duration.ofMinutes(5);
     private static final Duration MAX_RENEWAL_PAUSE = Duration.ofHours(1);
@@ -57,7 +57,7 @@ final class VaultKey implements WrappingKey {
     /** A refused token is kept until then. */
     private Instant nextLogin = Instant.MIN;
 
-    private Duration loginPause = MIN_LOGIN_PAUSE;
+    private int refusedLogins;
 
     /** The token of the Secret to which {@link #nextRenewal} applies. */
     private String renewedToken = "";
@@ -171,14 +171,13 @@ final class VaultKey implements WrappingKey {
                 return reply;
             }
             if (post("auth/token/revoke-self", Map.of(), token).status < HttpURLConnection.HTTP_MULT_CHOICE) {
-                loginPause = MIN_LOGIN_PAUSE;
+                refusedLogins = 0;
             }
         }
         token = null;
         Reply reply = post(path, body, token());
         if (reply.status == HttpURLConnection.HTTP_FORBIDDEN) {
-            nextLogin = now.plus(loginPause);
-            loginPause = Comparators.min(loginPause.multipliedBy(2), MAX_LOGIN_PAUSE);
+            nextLogin = now.plus(LOGIN_BACK_OFF.delay(refusedLogins++));
         }
         return reply;
     }

@@ -2,6 +2,7 @@ package io.moorage.operator.replication;
 
 import io.moorage.client.replication.UnsentKeys;
 import io.moorage.operator.common.Explanation;
+import io.moorage.protocol.Plurals;
 import io.moorage.protocol.v1.BucketScan;
 import io.moorage.protocol.v1.BucketState;
 import io.moorage.protocol.v1.SiteCheckpoint;
@@ -99,10 +100,8 @@ final class CopyGaps {
         if (UnsentKeys.hasOnlyLeftovers(checkpoint)) {
             return "the deletion of the former names of renamed files";
         }
-        long count = UnsentKeys.count(checkpoint);
         return (checkpoint.getUnsent().getUnlistedFirst().isEmpty() ? "" : "at least ")
-                + count
-                + (count == 1 ? " entry" : " entries")
+                + Plurals.count(UnsentKeys.count(checkpoint), "entry")
                 + first(checkpoint).map(key -> "; " + UnsentKeys.describe(key)).orElse("");
     }
 

@@ -13,6 +13,7 @@ import io.moorage.operator.common.StoredLabels;
 import io.moorage.protocol.AesGcm;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.DurationText;
+import io.moorage.protocol.Plurals;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.ChangeRetention;
 import io.moorage.protocol.v1.Codec;
@@ -33,8 +34,7 @@ final class SpecMapping {
         return (spec.getQuotaBytes() == 0 ? "unlimited bytes" : ByteSize.formatQuantity(spec.getQuotaBytes()))
                 + ", "
                 + (spec.getQuotaEntries() == 0 ? "unlimited entries" : spec.getQuotaEntries() + " entries")
-                + ", " + spec.getReplicas() + (spec.getReplicas() == 1 ? " replica" : " replicas")
-                + ", "
+                + ", " + Plurals.count(spec.getReplicas(), "replica") + ", "
                 + spec.getConsistency()
                         .name()
                         .substring("CONSISTENCY_".length())

@@ -16,6 +16,7 @@ import io.moorage.operator.tiering.TierPolicies;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Plurals;
 import io.moorage.protocol.v1.RestoreProgress.Phase;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -192,8 +193,8 @@ record VolumeAssessment(
         if (replicas > nodes) {
             return Optional.of(new Explanation(
                     "TooFewNodes",
-                    "spec.replicas is " + replicas + ", but StorageCluster " + clusterName + " has " + nodes
-                            + (nodes == 1 ? " node" : " nodes") + "; "
+                    "spec.replicas is " + replicas + ", but StorageCluster " + clusterName + " has "
+                            + Plurals.count(nodes, "node") + "; "
                             + new Remedies(home.cluster().isOneProcess()).moreNodes() + ", or lower spec.replicas"));
         }
         long bytes = MisplacedExtents.copiedBytes(home.cluster(), home.group(), volume);
@@ -207,8 +208,8 @@ record VolumeAssessment(
                             "data that it shares with its source has to move out of group " + group.id()
                                     + ", which has fewer than " + replicas + " replicas"));
         }
-        String which = ByteSize.formatQuantity(bytes) + " of its data are in groups with more or fewer than " + replicas
-                + (replicas == 1 ? " replica" : " replicas");
+        String which = ByteSize.formatQuantity(bytes) + " of its data are in groups with more or fewer than "
+                + Plurals.count(replicas, "replica");
         if (home.group().replicationFactor() < replicas) {
             return Optional.of(new Explanation("ReplicasChanging", which + "; its group gets more members"));
         }

@@ -5,6 +5,7 @@ import com.google.common.collect.Multiset;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.protocol.ExponentialBackoff;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -26,6 +27,7 @@ import java.util.stream.Stream;
  */
 final class MissingExtents {
     private static final int MAX_EXTENTS = 100_000;
+    private static final ExponentialBackoff BACK_OFF = ExponentialBackoff.ofSeconds(1, 60);
     /** An extent that its writer has not delivered this long after it was expected counts as missing. */
     private static final long LATE_NANOS = 2_000_000_000L;
 
@@ -331,8 +333,7 @@ final class MissingExtents {
             ExtentKey key = entry.getKey();
             Item item = entry.getValue();
             if (item.dueNanos - now <= 0 && running.add(key)) {
-                item.dueNanos = now + Math.min(60_000_000_000L, 1_000_000_000L << Math.min(item.attempts, 6));
-                item.attempts++;
+                item.dueNanos = now + BACK_OFF.delay(item.attempts++).toNanos();
                 setState(item, item.state == State.EXPECTED ? State.QUEUED : item.state);
                 // To the end of the queue.
                 downloads.remove(key);

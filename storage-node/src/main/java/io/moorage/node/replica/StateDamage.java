@@ -7,6 +7,7 @@ import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.LostContent;
 import io.moorage.node.store.StoreView;
+import io.moorage.protocol.ExponentialBackoff;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ public final class StateDamage {
     private static final int RECHECK_PAUSE_FACTOR = 20;
 
     private static final Duration MEND_TURN = Duration.ofSeconds(1);
+    private static final ExponentialBackoff BACK_OFF = ExponentialBackoff.ofSeconds(2, 60);
 
     /** Findings only raise the level. A salvage, a new state or a recheck lowers it. */
     public enum Level {
@@ -54,7 +56,7 @@ public final class StateDamage {
     private volatile Set<Long> volumes = Set.of();
     private final Queue<GroupStore.ExtentRef> unreadable = new ConcurrentLinkedQueue<>();
     private volatile long nextMendNanos = System.nanoTime();
-    private int failedTurns;
+    private long backOffMs;
     private volatile boolean isStranded;
     private volatile long firstUnanswered = Long.MAX_VALUE;
     private volatile String advice = "";
@@ -221,14 +223,14 @@ public final class StateDamage {
             GroupStore.ExtentRef extent = unreadable.poll();
             if (extent != null && mend.test(extent)) {
                 checkedVersion = -1;
-                failedTurns = 0;
+                backOffMs = 0;
             } else if (extent != null) {
                 unreadable.add(extent);
                 hasFailed = true;
             }
         }
-        failedTurns = hasFailed ? Math.min(failedTurns + 1, 6) : 0;
-        nextMendNanos = System.nanoTime() + (hasFailed ? TimeUnit.SECONDS.toNanos(Math.min(60, 1 << failedTurns)) : 0);
+        backOffMs = hasFailed ? BACK_OFF.nextMs(backOffMs) : 0;
+        nextMendNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(backOffMs);
     }
 
     private synchronized void forgetContents() {

@@ -3,6 +3,7 @@ package io.moorage.operator.cluster.groups;
 import com.google.common.annotations.VisibleForTesting;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.GroupId;
 import java.time.Duration;
 import java.util.HashMap;
@@ -29,8 +30,7 @@ public final class GroupTasks implements AutoCloseable {
     private static final int SLOW_THREADS = 64;
 
     private static final int QUEUE_CAPACITY = 1024;
-    private static final long FIRST_BACK_OFF = TimeUnit.SECONDS.toNanos(1);
-    private static final long MAX_BACK_OFF = TimeUnit.SECONDS.toNanos(30);
+    private static final ExponentialBackoff BACK_OFF = ExponentialBackoff.ofSeconds(1, 30);
 
     private final class TaskState {
         /** Description of the running task; null if there is none. */
@@ -130,7 +130,7 @@ public final class GroupTasks implements AutoCloseable {
             TaskState state = states.get(subject);
             state.running = null;
             state.failures = succeeded ? 0 : state.failures + 1;
-            long backOff = Math.min(MAX_BACK_OFF, FIRST_BACK_OFF << Math.min(state.failures, 10));
+            long backOff = BACK_OFF.delay(state.failures).toNanos();
             state.notBefore = nanoTime.getAsLong() + (succeeded ? 0 : backOff);
         }
     }

@@ -8,6 +8,7 @@ import io.moorage.node.raft.group.LocalGroups;
 import io.moorage.node.raft.log.LogInspection;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.rpc.CallException;
+import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SystemFiles;
 import io.moorage.protocol.v1.ClosedLog;
@@ -21,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
@@ -45,8 +45,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class StoppedReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(StoppedReplicas.class);
-    private static final long FIRST_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(2);
-    private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(60);
+    private static final ExponentialBackoff BACK_OFF = ExponentialBackoff.ofSeconds(2, 60);
 
     enum Cause {
         /** The log or the state cannot be written, or the replica is being removed. The next start of the node opens it again. */
@@ -65,18 +64,18 @@ public final class StoppedReplicas {
         DAMAGED
     }
 
-    /** @param retryNanos when an OUT_OF_SPACE replica may be opened again, by System.nanoTime() */
-    private record Stopped(Cause cause, String reason, int attempts, long retryNanos) {
+    /** @param sinceNanos when the replica stopped or last failed to open, by System.nanoTime() */
+    private record Stopped(Cause cause, String reason, int attempts, long sinceNanos) {
         private static Stopped now(Cause cause, String reason) {
-            return new Stopped(cause, reason, 0, System.nanoTime() + FIRST_BACKOFF_NANOS);
+            return new Stopped(cause, reason, 0, System.nanoTime());
         }
 
         private Stopped afterFailedAttempt(String newReason) {
-            long backoff = Math.min(MAX_BACKOFF_NANOS, FIRST_BACKOFF_NANOS << Math.min(attempts + 1, 6));
-            return new Stopped(cause, newReason, attempts + 1, System.nanoTime() + backoff);
+            return new Stopped(cause, newReason, attempts + 1, System.nanoTime());
         }
 
         private boolean isDue() {
+            long retryNanos = sinceNanos + BACK_OFF.delay(attempts).toNanos();
             return cause == Cause.OUT_OF_SPACE && System.nanoTime() - retryNanos >= 0;
         }
     }
