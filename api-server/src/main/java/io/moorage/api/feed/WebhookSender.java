@@ -39,7 +39,6 @@ final class WebhookSender implements AutoCloseable {
     private final BoundedClient http;
 
     private final BoundedClient proxied;
-    private final ReceiverAddresses addresses;
     private final ProxyRules proxies;
 
     WebhookSender(ReceiverAddresses addresses) {
@@ -47,9 +46,8 @@ final class WebhookSender implements AutoCloseable {
     }
 
     WebhookSender(ReceiverAddresses addresses, ProxyRules proxies) {
-        this.addresses = addresses;
         this.proxies = proxies;
-        this.proxied = BoundedClient.following(proxies);
+        this.proxied = BoundedClient.tunnelingTo(addresses::resolve, proxies, CONNECTIONS);
         this.http = BoundedClient.restrictedTo(addresses::resolve, CONNECTIONS);
     }
 
@@ -87,27 +85,13 @@ final class WebhookSender implements AutoCloseable {
                     .put("X-Moorage-Signature", "sha256=" + sign(receiver.secret(), timestamp, body))
                     .build();
             URI url = URI.create(receiver.url());
-            int status = clientFor(url)
-                    .prepare(new BoundedRequest("POST", url, headers, Optional.of(Body.of(body)), LIMITS))
+            BoundedClient client = proxies.proxyOfVariables(url).isPresent() ? proxied : http;
+            int status = client.prepare(new BoundedRequest("POST", url, headers, Optional.of(Body.of(body)), LIMITS))
                     .sendForStatus();
             return status >= 200 && status < 300 ? "" : "the receiver answered with status " + status;
         } catch (IOException e) {
             return "cannot reach the receiver: " + Reasons.of(e);
         }
-    }
-
-    /**
-     * A proxy resolves the host again, and may get an address that is refused here. With HTTPS, a server at that address cannot prove the
-     * name, and so gets no request. Plain HTTP has no such check, and therefore uses no proxy.
-     */
-    private BoundedClient clientFor(URI url) throws IOException {
-        if (!"https".equalsIgnoreCase(url.getScheme())
-                || url.getHost() == null
-                || proxies.proxyFor(url).isEmpty()) {
-            return http;
-        }
-        addresses.resolve(url.getHost());
-        return proxied;
     }
 
     private static Map<String, Object> body(String volume, String name, Webhook webhook, List<Change> changes) {

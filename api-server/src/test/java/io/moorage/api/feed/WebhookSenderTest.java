@@ -10,10 +10,16 @@ import io.moorage.testkit.EndlessServer;
 import io.moorage.testkit.ScriptedServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Scanner;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,6 +68,65 @@ class WebhookSenderTest {
                 assertThat(proxy.requests).hasSize(isAllowed ? 1 : 0);
             }
         }
+    }
+
+    @Test
+    void plainHttpGoesThroughATunnelToTheCheckedAddress() throws Exception {
+        try (ServerSocket proxy = new ServerSocket(0, 1, HERE)) {
+            Future<List<String>> heads = answer(proxy, "200 -", "204 -");
+            assertThat(sendThrough(proxy, "127.0.0.1", "")).isEmpty();
+            assertThat(received).as("direct calls").isEmpty();
+            assertThat(heads.get().get(0))
+                    .startsWith("CONNECT 127.0.0.1:" + port())
+                    .contains("YW5uOnNlY3JldA==");
+            assertThat(heads.get().get(1))
+                    .startsWith("POST /hook ")
+                    .contains("Host: receiver.example:")
+                    .doesNotContain("Proxy-");
+        }
+    }
+
+    @Test
+    void onlyNoProxyLetsPlainHttpPassAProxyThatRefuses() throws Exception {
+        try (ServerSocket proxy = new ServerSocket(0, 1, HERE)) {
+            Future<List<String>> heads = answer(proxy, "403 -");
+            assertThat(sendThrough(proxy, "127.0.0.2", "")).contains("loopback", "webhooks.allow");
+            assertThat(heads).isNotDone();
+            assertThat(sendThrough(proxy, "127.0.0.1", "")).contains("the proxy refused", "403", "NO_PROXY");
+            assertThat(received).isEmpty();
+            assertThat(sendThrough(proxy, "127.0.0.1", "receiver.example")).isEmpty();
+            assertThat(received).hasSize(1);
+        }
+    }
+
+    private String sendThrough(ServerSocket proxy, String allowed, String noProxy) {
+        try (WebhookSender sender = new WebhookSender(
+                new ReceiverAddresses(List.of(IpRange.parse(allowed).orElseThrow()), host -> new InetAddress[] {HERE}),
+                new ProxyRules(
+                        Map.of("HTTP_PROXY", "ann:secret@127.0.0.1:" + proxy.getLocalPort(), "NO_PROXY", noProxy)))) {
+            return send(sender, "/hook");
+        }
+    }
+
+    /** Answers the requests of one connection, and returns their heads. */
+    private static Future<List<String>> answer(ServerSocket proxy, String... statuses) {
+        FutureTask<List<String>> task = new FutureTask<>(() -> {
+            try (Socket socket = proxy.accept();
+                    Scanner in = new Scanner(socket.getInputStream(), StandardCharsets.UTF_8)) {
+                List<String> heads = new ArrayList<>();
+                for (String status : statuses) {
+                    heads.add(in.findWithinHorizon("(?s).*?\r\n\r\n", 0));
+                    socket.getOutputStream()
+                            .write(("HTTP/1.1 " + status + "\r\nContent-Length: 0\r\n\r\n")
+                                    .getBytes(StandardCharsets.UTF_8));
+                }
+                // Closing with an unread body would reset the connection.
+                in.forEachRemaining(rest -> {});
+                return heads;
+            }
+        });
+        new Thread(task).start();
+        return task;
     }
 
     @Test

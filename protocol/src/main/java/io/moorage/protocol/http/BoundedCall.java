@@ -138,7 +138,8 @@ public final class BoundedCall {
         ClassicHttpResponse response = null;
         try {
             response = http.executeOpen(null, message, context);
-            if ("https".equalsIgnoreCase(request.uri().getScheme()) && context.getSSLSession() == null) {
+            if (context.getRequest() == null) {
+                // The request was not sent, because there is no tunnel.
                 // HttpClient returns the proxy's answer as the peer's, and a 404 would pass for a missing object.
                 throw new IOException("the proxy refused to connect to "
                         + request.peer() + " (status " + response.getCode()

@@ -16,6 +16,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import org.apache.hc.client5.http.HttpRoute;
+import org.apache.hc.client5.http.RouteInfo.LayerType;
+import org.apache.hc.client5.http.RouteInfo.TunnelType;
 import org.apache.hc.client5.http.SystemDefaultDnsResolver;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
@@ -24,9 +27,13 @@ import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManager;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 import org.apache.hc.client5.http.impl.routing.DefaultRoutePlanner;
 import org.apache.hc.client5.http.impl.routing.SystemDefaultRoutePlanner;
+import org.apache.hc.client5.http.protocol.HttpClientContext;
 import org.apache.hc.client5.http.routing.HttpRoutePlanner;
+import org.apache.hc.client5.http.routing.RoutingSupport;
 import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
 import org.apache.hc.client5.http.ssl.HostnameVerificationPolicy;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.HttpHost;
 import org.apache.hc.core5.io.CloseMode;
 import org.apache.hc.core5.ssl.SSLContexts;
 import org.apache.hc.core5.util.TimeValue;
@@ -116,6 +123,47 @@ public final class BoundedClient implements AutoCloseable {
         return new BoundedClient(
                 request -> Optional.empty(),
                 () -> newPool(SSLContexts.createDefault(), resolver, new DefaultRoutePlanner(null), maxConnections));
+    }
+
+    /** Like {@link #restrictedTo}, for the URLs that have a {@link ProxyRules#proxyOfVariables}. It refuses all other URLs. */
+    public static BoundedClient tunnelingTo(Resolver resolver, ProxyRules rules, int maxConnections) {
+        return new BoundedClient(
+                request -> Optional.of(rules.proxyOfVariables(request.uri())
+                        .orElseThrow(() -> new IOException("no proxy is set for " + request.peer()))),
+                () -> newPool(
+                        SSLContexts.createDefault(),
+                        InetAddress::getAllByName,
+                        (target, context) -> tunnel(
+                                HttpClientContext.cast(context)
+                                        .getRequestConfig()
+                                        .getProxy(),
+                                target,
+                                resolver),
+                        maxConnections));
+    }
+
+    /**
+     * A proxy resolves a name again, and may get an address that the resolver refuses. With HTTPS, a server at that address cannot prove
+     * the name, and so gets no request. Plain HTTP has no such check, so the proxy gets the address instead of the name. That needs a
+     * tunnel, because a proxy that forwards a request would replace its Host header by the address.
+     */
+    private static HttpRoute tunnel(HttpHost proxy, HttpHost target, Resolver resolver) throws HttpException {
+        String address;
+        try {
+            address = resolver.resolve(target.getHostName())[0].getHostAddress();
+        } catch (UnknownHostException e) {
+            throw new HttpException(e.getMessage(), e);
+        }
+        HttpHost named = RoutingSupport.normalize(target, null);
+        return "https".equals(named.getSchemeName())
+                ? new HttpRoute(named, null, proxy, true)
+                : new HttpRoute(
+                        new HttpHost(address, named.getPort()),
+                        null,
+                        proxy,
+                        false,
+                        TunnelType.TUNNELLED,
+                        LayerType.PLAIN);
     }
 
     /** Returns a client that trusts the JDK's CAs, and follows other rules than those of this process. */

@@ -107,13 +107,14 @@ public final class ProxyRules {
      */
     public Optional<HttpProxy> proxyFor(URI url) throws MalformedURLException {
         String scheme = Strings.nullToEmpty(url.getScheme()).toLowerCase(Locale.ROOT);
-        String name = scheme.toUpperCase(Locale.ROOT) + "_PROXY";
+        return System.getProperty(scheme + ".proxyHost", "").isEmpty() ? proxyOfVariables(url) : Optional.empty();
+    }
+
+    /** Like {@link #proxyFor}, for a client that ignores Java's options. */
+    public Optional<HttpProxy> proxyOfVariables(URI url) throws MalformedURLException {
+        String name = Strings.nullToEmpty(url.getScheme()).toUpperCase(Locale.ROOT) + "_PROXY";
         String value = variable(name);
-        return value.isEmpty()
-                        || isDirect(url)
-                        || !System.getProperty(scheme + ".proxyHost", "").isEmpty()
-                ? Optional.empty()
-                : Optional.of(parse(name, value));
+        return value.isEmpty() || isDirect(url) ? Optional.empty() : Optional.of(parse(name, value));
     }
 
     private static HttpProxy parse(String name, String value) throws MalformedURLException {
