@@ -148,7 +148,7 @@ public final class ApiServer implements AutoCloseable {
                 registry);
         AtomicBoolean accessLog = new AtomicBoolean(config.log().access());
         AuditLog audit = new AuditLog(config.audit(), settings::mayBeEncrypted);
-        SSLContext tls = config.server().tlsDirectory() == null ? null : tlsForClients(config);
+        SSLContext tls = config.server().tlsDirectory() == null ? null : tlsForClients(config, resources);
         s3 = new S3Server(
                 config,
                 plane,
@@ -226,14 +226,11 @@ public final class ApiServer implements AutoCloseable {
         }
     }
 
-    private SSLContext tlsForClients(ApiConfig config) throws ConfigException {
+    private SSLContext tlsForClients(ApiConfig config, ResourceAccess resources) throws ConfigException {
         TlsIdentity served = identity(config.server().tlsDirectory());
         String own = config.tls().directory();
-        // Only `moorage serve` has no port for metrics. It has no Services either, whose names would need the cluster's
-        // certificate.
-        return own == null
-                        || own.equals(config.server().tlsDirectory())
-                        || config.metrics().port() < 0
+        // `moorage serve` has no Services, whose names would need the cluster's certificate.
+        return own == null || own.equals(config.server().tlsDirectory()) || resources.isOneProcess()
                 ? served.serverContext()
                 : served.serverContextWithFallback(identity(own));
     }

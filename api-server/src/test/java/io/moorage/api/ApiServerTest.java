@@ -27,6 +27,7 @@ import io.moorage.client.kv.Kv.ChangeSet;
 import io.moorage.client.kv.Position;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.config.ConfigException;
+import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeFeed;
 import io.moorage.protocol.v1.ChangeKind;
@@ -36,6 +37,7 @@ import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.testkit.FreePorts;
+import io.moorage.testkit.TestCertificates;
 import java.io.OutputStream;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
@@ -59,6 +61,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
@@ -77,6 +80,10 @@ class ApiServerTest {
     private int administrationPort;
     private final Logger auditLog = (Logger) LoggerFactory.getLogger("audit");
     private final ListAppender<ILoggingEvent> audited = new ListAppender<>();
+
+    private ApiConfig.Server listener = ApiConfig.Server.local(port, 1);
+    private ApiConfig.Tls tls = new ApiConfig.Tls(null);
+    private boolean isOneProcess;
 
     @BeforeEach
     void listen() {
@@ -262,6 +269,24 @@ class ApiServerTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"true, 1", "false, 2"})
+    void onlyServeHasNoSecondCertificateForServices(boolean isServe, int certificates, @TempDir Path directory)
+            throws Exception {
+        TestCertificates authority = new TestCertificates();
+        listener = new ApiConfig.Server(
+                "127.0.0.1",
+                port,
+                1,
+                authority.issue(directory, PeerRole.METRICS).toString(),
+                null);
+        tls = new ApiConfig.Tls(authority.issue(directory, PeerRole.METRICS).toString());
+        isOneProcess = isServe;
+        try (ApiServer server = start(volume -> null, volume -> null)) {
+            assertThat(server.certificates()).hasSize(certificates);
+        }
+    }
+
     private ApiServer start(Function<VolumeRef, VolumeStore> stores, Function<VolumeRef, Kv> keys)
             throws ConfigException {
         ControlPlane plane = fake(ControlPlane.class, (proxy, method, arguments) -> switch (method.getName()) {
@@ -272,11 +297,11 @@ class ApiServerTest {
             default -> throw new UnsupportedOperationException(method.getName());
         });
         ApiConfig config = new ApiConfig(
-                ApiConfig.Server.local(port, 1),
+                listener,
                 new ApiConfig.Administration(administrationPort),
                 new ApiConfig.Metrics("127.0.0.1", -1),
                 new ApiConfig.Health("127.0.0.1", -1),
-                null,
+                tls,
                 null,
                 null,
                 null,
@@ -304,7 +329,10 @@ class ApiServerTest {
                 config,
                 plane,
                 settings,
-                fake(ResourceAccess.class, (proxy, method, arguments) -> Optional.empty()),
+                fake(
+                        ResourceAccess.class,
+                        (proxy, method, arguments) ->
+                                method.getName().equals("isOneProcess") ? isOneProcess : Optional.empty()),
                 volume -> volume.name().equals(VolumeRef.SYSTEM) ? empty : stores.apply(volume),
                 keys,
                 users,

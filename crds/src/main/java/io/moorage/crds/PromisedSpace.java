@@ -72,16 +72,7 @@ public final class PromisedSpace {
      * @return empty if there is no limit, or no node answers
      */
     public static OptionalLong limitBytes(StorageCluster cluster, List<NodeStatus> nodes) {
-        return limitBytes(
-                StorageClusterSpecBuilder.builder(cluster.getSpec())
-                        .nodes(DesiredNodes.of(cluster))
-                        .build(),
-                nodes);
-    }
-
-    /** As {@link #limitBytes(StorageCluster, List)}, without the nodes that autoscaling has added or removed. */
-    public static OptionalLong limitBytes(StorageClusterSpec spec, List<NodeStatus> nodes) {
-        Integer percent = spec.storage().overcommitPercent();
+        Integer percent = cluster.getSpec().storage().overcommitPercent();
         OptionalDouble disk = nodes.stream()
                 .map(NodeStatus::capacityBytes)
                 .filter(Objects::nonNull)
@@ -89,7 +80,7 @@ public final class PromisedSpace {
                 .average();
         return percent == null || disk.isEmpty()
                 ? OptionalLong.empty()
-                : OptionalLong.of((long) (disk.getAsDouble() * spec.nodes() * percent / 100));
+                : OptionalLong.of((long) (disk.getAsDouble() * DesiredNodes.of(cluster) * percent / 100));
     }
 
     /**

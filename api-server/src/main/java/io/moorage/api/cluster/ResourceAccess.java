@@ -14,6 +14,9 @@ public interface ResourceAccess extends ReportedState {
     /** Returns what all replicas of all volumes take, as the operator last reported it; empty until that is known. Neither blocks nor throws. */
     OptionalLong storedBytes();
 
+    /** Returns whether this is {@code moorage serve}. That is known before Kubernetes has answered. */
+    boolean isOneProcess();
+
     VolumeResource volume(String name);
 
     /** Replaces a spec if it still has this generation. Kubernetes validates it, and refuses unknown fields. */

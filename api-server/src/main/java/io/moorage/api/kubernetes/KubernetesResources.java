@@ -104,6 +104,11 @@ final class KubernetesResources implements ResourceAccess {
     }
 
     @Override
+    public boolean isOneProcess() {
+        return kubernetes.isOneProcess();
+    }
+
+    @Override
     public List<Symptom> symptoms() {
         List<Symptom> found = new ArrayList<>(watch.cluster()
                 .map(cluster -> ResourceSymptoms.of(cluster, Instant.now()))

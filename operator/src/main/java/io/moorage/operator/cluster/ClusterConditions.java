@@ -4,13 +4,11 @@ import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.DeploymentStatus;
 import io.moorage.admin.membership.NodeLoss;
-import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec;
-import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.crds.StorageClusterStatus.UpdateStatus;
@@ -63,9 +61,7 @@ final class ClusterConditions {
                 problem.orElse(new Explanation("Whole", "all replicas of all groups are up to date")));
         setSpaceLow(
                 conditions,
-                StorageClusterSpecBuilder.builder(cluster.getSpec())
-                        .nodes(DesiredNodes.of(cluster))
-                        .build(),
+                cluster,
                 nodes,
                 round.promisedBytes,
                 NodeLoss.lackOfRoom(round.membershipPolicy(), round.snapshot),
@@ -223,17 +219,18 @@ final class ClusterConditions {
 
     static void setSpaceLow(
             StatusConditions conditions,
-            StorageClusterSpec spec,
+            StorageCluster cluster,
             List<NodeStatus> nodes,
             long promisedBytes,
             Optional<String> noRoomToHeal,
             Remedies remedies) {
+        StorageClusterSpec spec = cluster.getSpec();
         int warnPercent = spec.storage().warnUsedPercentOrDefault();
         List<String> filling = nodes.stream()
                 .filter(node -> usedPercent(node) >= warnPercent || node.state().equals("Full"))
                 .map(node -> node.name() + " (" + usedPercent(node) + "%)")
                 .toList();
-        long limitBytes = PromisedSpace.limitBytes(spec, nodes).orElse(Long.MAX_VALUE);
+        long limitBytes = PromisedSpace.limitBytes(cluster, nodes).orElse(Long.MAX_VALUE);
         if (!filling.isEmpty()) {
             conditions.set(
                     Moorage.SPACE_LOW,

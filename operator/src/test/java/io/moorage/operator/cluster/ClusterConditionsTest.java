@@ -86,13 +86,13 @@ class ClusterConditionsTest {
         NodeStatusBuilder node =
                 NodeStatusBuilder.builder().name("n").state("Ready").capacityBytes(100L);
         StatusConditions conditions = new StatusConditions(null, 1L, Instant.now());
+        StorageCluster thin = new StorageCluster();
+        thin.setSpec(StorageClusterSpecBuilder.builder()
+                .storage(StorageSpecBuilder.builder().overcommitPercent(200).build())
+                .build());
         ClusterConditions.setSpaceLow(
                 conditions,
-                StorageClusterSpecBuilder.builder()
-                        .storage(StorageSpecBuilder.builder()
-                                .overcommitPercent(200)
-                                .build())
-                        .build(),
+                thin,
                 List.of(
                         node.freeBytes(freeBytes).build(),
                         node.freeBytes(100L).build(),
