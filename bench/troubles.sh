@@ -8,9 +8,9 @@ for tool in faketime promtool rsync; do
   command -v "$tool" >/dev/null || { echo "$tool is not on the PATH; install it" >&2 && exit 1; }
 done
 
-report=system-tests/target/surefire-reports/TEST-io.moorage.it.TroubleTrials.xml
-rm -f "$report"
+reports=(system-tests/target/surefire-reports/TEST-io.moorage.it.{,Cluster}TroubleTrials.xml)
+rm -f "${reports[@]}"
 # The phase "package" builds the command that the trials start.
-./mvnw package -pl system-tests -am -Dtest=TroubleTrials -Dsurefire.failIfNoSpecifiedTests=false
-# Maven also succeeds if no class has that name.
-test -f "$report"
+./mvnw package -pl system-tests -am -Dtest=TroubleTrials,ClusterTroubleTrials -Dsurefire.failIfNoSpecifiedTests=false
+# Maven also succeeds if no class has such a name.
+ls "${reports[@]}"

@@ -143,6 +143,10 @@ public final class ProcessCluster implements AutoCloseable {
 
     /** Starts another API server, which {@link #otherRest} calls. */
     public Process startOtherApiServer(int heapMiB) throws IOException {
+        return startOtherApiServer(heapMiB, Map.of());
+    }
+
+    Process startOtherApiServer(int heapMiB, Map<String, String> variables) throws IOException {
         ObjectNode settings = (ObjectNode)
                 YAML.readTree(data().resolve("config/local-api-0.yaml").toFile());
         int port = otherApiPort();
@@ -151,7 +155,7 @@ public final class ProcessCluster implements AutoCloseable {
         }
         Path config = directory.resolve("other-api.yaml");
         YAML.writeValue(config.toFile(), settings);
-        Process process = new ProcessBuilder(
+        ProcessBuilder builder = new ProcessBuilder(
                         JAVA.toString(),
                         "-Xmx" + heapMiB + "m",
                         "-XX:+UseSerialGC",
@@ -161,8 +165,9 @@ public final class ProcessCluster implements AutoCloseable {
                         "io.moorage.api.ApiServerMain",
                         config.toString())
                 .redirectErrorStream(true)
-                .redirectOutput(directory.resolve("other-api.log").toFile())
-                .start();
+                .redirectOutput(directory.resolve("other-api.log").toFile());
+        builder.environment().putAll(variables);
+        Process process = builder.start();
         apiServers.add(process);
         return process;
     }

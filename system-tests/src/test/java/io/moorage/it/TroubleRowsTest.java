@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -20,20 +19,12 @@ class TroubleRowsTest {
             Pattern.compile("(?:new Trouble|awaitFinding|awaitCondition)\\([^()]*FindingKind\\.(\\w+),");
     private static final Pattern SHELL_ROW = Pattern.compile("(?m)^trouble .* # (\\w+)$");
 
-    /** The kinds that are only simulated, and why. */
-    private static final Map<FindingKind, String> WITHOUT_ROW = Map.of(
-            FindingKind.CLOCK_SKEW, "one process has one clock, and troubles.sh must not set the clock of a machine",
-            FindingKind.REPLICAS_NOT_READY,
-                    "it needs several storage nodes, and troubles.sh takes only findings that raise an alert");
-
     @Test
-    void eachKindOfFindingIsReallyCausedOrSaysWhyNot() throws IOException {
+    void eachKindOfFindingIsReallyCaused() throws IOException {
         List<FindingKind> caused = new ArrayList<>(kinds("../deploy/e2e/troubles.sh", SHELL_ROW));
-        for (Class<?> table : List.of(TroublesIT.class, TroubleTrials.class)) {
+        for (Class<?> table : List.of(TroublesIT.class, TroubleTrials.class, ClusterTroubleTrials.class)) {
             caused.addAll(kinds("src/test/java/" + table.getName().replace('.', '/') + ".java", JAVA_ROW));
         }
-        assertThat(caused).doesNotContainAnyElementsOf(WITHOUT_ROW.keySet());
-        caused.addAll(WITHOUT_ROW.keySet());
         assertThat(caused)
                 .as("add a row to TroubleTrials or to deploy/e2e/troubles.sh")
                 .contains(FindingKind.values());
