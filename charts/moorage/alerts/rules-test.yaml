@@ -491,6 +491,20 @@ tests:
           - {labels: 'ALERTS{alertname="MoorageCriticalFinding", alertstate="firing", severity="critical", namespace="storage", moorage_io_cluster="main", resource="Volume/a", reason="VolumeFull", runbook="VolumeFull"}', value: 1}
           - {labels: 'ALERTS{alertname="MoorageFinding", alertstate="firing", severity="warning", namespace="storage", moorage_io_cluster="main", resource="Snapshot/b", reason="StateLost", runbook="MoorageFinding"}', value: 1}
           - {labels: 'ALERTS{alertname="MoorageDiskFull", alertstate="firing", severity="critical", namespace="storage", moorage_io_cluster="main"}', value: 1}
+  - name: a resource without a cluster alerts, unless another cluster reports it
+    interval: 1m
+    input_series:
+      - {series: 'moorage_resources_without_cluster{pod="x"}', values: '1x80'}
+      - {series: 'moorage_resources_without_cluster{pod="y"}', values: '1x80'}
+      - {series: 'moorage_finding{namespace="storage", resource="Volume/a", reason="ClusterNotFound"}', values: '1x40 stale'}
+    promql_expr_test:
+      - expr: ALERTS{alertname="MoorageClusterNotFound"}
+        eval_time: 40m
+        exp_samples: []
+      - expr: ALERTS{alertname="MoorageClusterNotFound"}
+        eval_time: 80m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MoorageClusterNotFound", alertstate="firing", severity="warning"}', value: 1}
   - name: an alert hides no finding of another cluster or volume
     interval: 1m
     input_series:

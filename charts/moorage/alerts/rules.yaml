@@ -465,3 +465,15 @@ groups:
           runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#stateunknown
           summary: Prometheus gets no findings from the API servers of {{ $labels.namespace }}/{{ $labels.moorage_io_cluster }}.
           description: Troubles such as a full volume raise no alert.
+      - alert: MoorageClusterNotFound
+        # In a namespace with another cluster, these resources are findings of that cluster.
+        expr: >-
+          max(moorage_resources_without_cluster)
+          - (count(group by (namespace, resource) (moorage_finding{reason="ClusterNotFound"})) or vector(0)) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclusternotfound
+          summary: "Resources name a StorageCluster that does not exist in their namespace: {{ $value }}."
+          description: These Volumes, Snapshots or StorageUsers cannot be used.

@@ -19,6 +19,9 @@ public final class Moorage {
     /** Reason of a condition Ready that is false although requests are served: some files may be unreadable. */
     public static final String DATA_UNAVAILABLE = "DataUnavailable";
 
+    /** Reason of a condition of a Volume, Snapshot or StorageUser whose StorageCluster does not exist. */
+    public static final String CLUSTER_NOT_FOUND = "ClusterNotFound";
+
     /** Reason of a condition Degraded: stored objects need a key for SSE-S3 that the cluster's Secrets lack. */
     public static final String S3_KEY_LOST = "S3KeyLost";
 

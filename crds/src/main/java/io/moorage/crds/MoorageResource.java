@@ -1,8 +1,10 @@
 package io.moorage.crds;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.CustomResource;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +43,19 @@ public abstract class MoorageResource<S, T> extends CustomResource<S, T> {
     /** Returns whether an object is one of our resources, and could not be read completely. */
     public static boolean isUnreadable(HasMetadata object) {
         return object instanceof MoorageResource<?, ?> resource && resource.unreadable != null;
+    }
+
+    /** Returns whether the operator has reported that the StorageCluster of this resource does not exist. */
+    public boolean lacksCluster() {
+        List<Condition> conditions = List.of();
+        if (getStatus() instanceof VolumeStatus volume) {
+            conditions = volume.conditions();
+        } else if (getStatus() instanceof Snapshot.SnapshotStatus snapshot) {
+            conditions = snapshot.conditions();
+        } else if (getStatus() instanceof StorageUser.StorageUserStatus user) {
+            conditions = user.conditions();
+        }
+        return conditions.stream().anyMatch(each -> Moorage.CLUSTER_NOT_FOUND.equals(each.getReason()));
     }
 
     /** Returns the UID in {@link #ORIGIN_ANNOTATION}; empty if there is none for this name. */

@@ -7,6 +7,9 @@ import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.api.config.LeaderElectionConfigurationBuilder;
 import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.monitoring.micrometer.MicrometerMetrics;
+import io.javaoperatorsdk.operator.processing.Controller;
+import io.javaoperatorsdk.operator.processing.event.source.controller.ControllerEventSource;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.moorage.admin.jobs.MoverClient;
 import io.moorage.crds.MoorageResource;
@@ -38,6 +41,8 @@ import io.moorage.operator.volume.VolumeReconciler;
 import io.moorage.protocol.InProcess;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -60,6 +65,7 @@ public final class MoorageOperator implements AutoCloseable {
 
     private final InstantSource clock = InstantSource.system();
     private final EventRecorder events;
+    private final List<ControllerEventSource<? extends MoorageResource<?, ?>>> caches = new ArrayList<>();
     private volatile boolean stopping;
 
     /**
@@ -140,6 +146,20 @@ public final class MoorageOperator implements AutoCloseable {
         register(new BackupReconciler(kubernetes, movers, events, clock), config);
         register(new RestoreReconciler(kubernetes, clients, movers, events, clock), config);
         register(new ScheduledBackupReconciler(kubernetes, movers, registry, events, clock), config);
+        Gauge.builder("moorage.resources.without.cluster", this::countResourcesWithoutCluster)
+                .description("Volumes, Snapshots and StorageUsers whose StorageCluster does not exist")
+                .register(registry);
+    }
+
+    /** A namespace without a cluster has no API server that could report them. Returns NaN until all resources are listed. */
+    private double countResourcesWithoutCluster() {
+        return caches.stream().allMatch(ControllerEventSource::isRunning)
+                ? (double) caches.stream()
+                        .mapToLong(cache -> cache.list()
+                                .filter(MoorageResource::lacksCluster)
+                                .count())
+                        .sum()
+                : Double.NaN;
     }
 
     private <P extends MoorageResource<?, ?>> void register(Reconciler<P> reconciler, OperatorConfig config) {
@@ -149,8 +169,9 @@ public final class MoorageOperator implements AutoCloseable {
         if (!config.watchNamespaces().isEmpty()) {
             overrider.settingNamespaces(config.watchNamespaces());
         }
-        operator.register(
+        Controller<P> controller = (Controller<P>) operator.register(
                 new RecreatedResources<>(new IsolatedReconciler<>(reconciler, events, clock)), overrider.build());
+        caches.add(controller.getEventSourceManager().getControllerEventSource());
     }
 
     /** Starts watching, and reconciling once this operator is the leader. Returns when the informers have started. */

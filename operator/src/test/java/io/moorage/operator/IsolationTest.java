@@ -61,6 +61,8 @@ class IsolationTest {
                     ScheduledBackup.class, "{suspend: maybe}", "spec.suspend is \"maybe\", but must be true or false"),
             new Poison(Restore.class, "text", "spec is \"text\""));
 
+    private static final SimpleMeterRegistry METRICS = new SimpleMeterRegistry();
+
     private static MockKubernetes mock;
     private static KubernetesClient client;
     private static MoorageOperator operator;
@@ -99,7 +101,8 @@ class IsolationTest {
                 false,
                 0,
                 0);
-        operator = new MoorageOperator(client, config, new SimpleMeterRegistry(), true);
+        operator = new MoorageOperator(client, config, METRICS, true);
+        assertThat(resourcesWithoutCluster()).isNaN();
         operator.start();
     }
 
@@ -133,6 +136,32 @@ class IsolationTest {
         assertThat(client.apps().statefulSets().inNamespace(NAMESPACE).list().getItems())
                 .isEmpty();
         assertThat(operator.isHealthy()).isTrue();
+    }
+
+    @Test
+    void resourcesWithoutAClusterAreCountedUntilTheyAreDeleted() {
+        create(StorageUser.class, "stray", "{clusterRef: {name: none}}");
+        awaitCondition(StorageUser.class, "stray", "Ready", "ClusterNotFound");
+        awaitCountOfResourcesWithoutCluster();
+        client.resources(StorageUser.class)
+                .inNamespace(NAMESPACE)
+                .withName("stray")
+                .delete();
+        awaitCountOfResourcesWithoutCluster();
+    }
+
+    /** The other tests leave such resources too. */
+    private static void awaitCountOfResourcesWithoutCluster() {
+        await().untilAsserted(() -> assertThat(Moorage.resources())
+                .flatMap(type ->
+                        client.resources(type).inNamespace(NAMESPACE).list().getItems())
+                .filteredOn(
+                        each -> client.getKubernetesSerialization().asJson(each).contains("ClusterNotFound"))
+                .hasSize((int) resourcesWithoutCluster()));
+    }
+
+    private static double resourcesWithoutCluster() {
+        return METRICS.get("moorage.resources.without.cluster").gauge().value();
     }
 
     @Test

@@ -17,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -76,6 +77,47 @@ class TroubleTrials {
                         this::damagedFileIsLackedAtFailover),
                 () -> together(this::anotherProgramFillsTheDisk),
                 () -> together(this::pausedVolumeGrowsForTwoHours));
+    }
+
+    @Test
+    void recurringTasksAreJudgedByTheirLastSuccess() throws Exception {
+        String node = "StorageNode/local-node-0";
+        assertThat(server.put("photos", "damaged", MIB)).isEqualTo(201);
+        assertThat(server.put("films", "large", 30 * MIB)).isEqualTo(201);
+        replicate("orders");
+        eventually(() -> assertThat(status("Volume/orders-copy").findValuesAsText("reason"))
+                .contains("Following"));
+        setSecretOfSite("orders", "an outdated secret");
+        damageContent();
+
+        restartLater("10m", "32MiB");
+        awaitFinding(FindingKind.SCRUB_FOUND_BAD, node, "ScrubFoundBad");
+        assertThat(server.findings())
+                .as("a scrub that was missed during a stop")
+                .noneMatch(each -> each.reason().equals("ScrubOverdue"));
+        assertThat(server.process.moorage(4, "fsck", "photos")).contains("damaged");
+        server.process.moorage(0, "rm", "photos:damaged");
+        awaitFinding(FindingKind.REPLICATION_BEHIND, "Volume/orders-copy", "ReplicationBehind");
+        assertThat(read("orders-copy", "a")).isEqualTo(200);
+        setSecretOfSite("orders", TestUsers.ADMIN.secret());
+
+        restartLater("10s", "64KiB");
+        awaitFinding(FindingKind.SCRUB_OVERDUE, node, "ScrubOverdue");
+        assertThat(read("films", "large")).isEqualTo(200);
+
+        Instant raised = Instant.now().plus(Duration.ofMinutes(20));
+        restartLater("10s", "32MiB");
+        // A node that has just started reports no overdue scrub anyway.
+        eventually(() -> assertThat(
+                        Instant.parse(status(CLUSTER).path("verifiedTime").asText(raised.toString())))
+                .isAfter(raised.plusSeconds(30)));
+        awaitEnd("Scrub", "orders");
+    }
+
+    private void restartLater(String scrubInterval, String scrubRate) throws Exception {
+        server.process.environment.putAll(
+                Map.of("MOORAGE_SCRUB_INTERVAL", scrubInterval, "MOORAGE_SCRUB_BYTES_PER_SECOND", scrubRate));
+        server.restart(clockAhead("+20m"));
     }
 
     /** Trials mostly wait, and one trouble must not hide another. */

@@ -159,10 +159,14 @@ final class TroubledServer implements AutoCloseable {
             assertThat(overview()).doesNotContain("All is well");
         }
         assertThat(get("/storage/metrics")).contains("reason=\"" + reason + "\",resource=\"" + resource);
-        if (resource.startsWith("Volume/")) {
+        if (isOwnVolume(resource, reason)) {
             assertThat(process.moorage(0, "volume", "show", resource.substring("Volume/".length())))
                     .contains(title, remedy);
         }
+    }
+
+    static boolean isOwnVolume(String resource, String reason) {
+        return resource.startsWith("Volume/") && !reason.equals(Moorage.CLUSTER_NOT_FOUND);
     }
 
     static void eventually(ThrowingRunnable assertion) {

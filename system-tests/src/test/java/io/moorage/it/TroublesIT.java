@@ -34,7 +34,7 @@ class TroublesIT {
     private record Trouble(
             String resource, String reason, FindingKind kind, int putStatus, Executable cause, Executable remedy) {
         String volume() {
-            return resource.startsWith("Volume/") ? resource.substring("Volume/".length()) : "plain";
+            return TroubledServer.isOwnVolume(resource, reason) ? resource.substring("Volume/".length()) : "plain";
         }
     }
 
@@ -78,6 +78,8 @@ class TroublesIT {
                         201,
                         () -> server.create("Snapshot/early", "volumeRef: {name: late}"),
                         () -> server.process.moorage(0, "volume", "create", "late")),
+                withoutCluster(server, "Volume/stray"),
+                withoutCluster(server, "StorageUser/stray"),
                 new Trouble(
                         SCHEDULE,
                         "BackupFailing",
@@ -104,6 +106,19 @@ class TroublesIT {
                             Files.delete(server.certificates.resolve("tls.key"));
                         },
                         () -> server.issueCertificate(Duration.ofDays(1))));
+    }
+
+    private static Trouble withoutCluster(TroubledServer server, String resource) {
+        return new Trouble(
+                resource,
+                "ClusterNotFound",
+                FindingKind.RESOURCE_FAILING,
+                201,
+                () -> server.create(resource, "clusterRef: {name: absent}"),
+                () -> {
+                    server.resource(resource).delete();
+                    eventually(() -> assertThat(server.resource(resource).get()).isNull());
+                });
     }
 
     private static void fill(TroubledServer server, String volume, String quota, int bytes) throws Exception {
@@ -138,7 +153,7 @@ class TroublesIT {
             }
             awaitFindings(server, table);
             for (Trouble trouble : table) {
-                assertThat(server.put(trouble.volume(), trouble.reason(), 1))
+                assertThat(server.put(trouble.volume(), "during" + table.indexOf(trouble), 1))
                         .as(trouble.resource())
                         .isEqualTo(trouble.putStatus());
                 eventually(() -> assertIsShown(server, trouble));
@@ -160,7 +175,7 @@ class TroublesIT {
             for (Trouble trouble : table) {
                 eventually(() -> assertThat(server.status(trouble.resource()).findValuesAsText("reason"))
                         .doesNotContain(trouble.reason()));
-                assertThat(server.put(trouble.volume(), "after" + trouble.reason(), 1))
+                assertThat(server.put(trouble.volume(), "after" + table.indexOf(trouble), 1))
                         .isEqualTo(201);
             }
             awaitFindings(server, List.of());
@@ -186,7 +201,7 @@ class TroublesIT {
         JsonNode status = server.status(trouble.resource());
         assertThat(status.findValuesAsText("reason")).contains(trouble.reason());
         server.assertShows(trouble.kind(), trouble.resource(), trouble.reason());
-        if (trouble.resource().startsWith("Volume/")) {
+        if (TroubledServer.isOwnVolume(trouble.resource(), trouble.reason())) {
             assertThat(status.toString().contains("reads and writes")).isEqualTo(trouble.putStatus() == 201);
             assertThat(status.findValuesAsText("reason"))
                     .as("Helm does not wait")

@@ -62,6 +62,14 @@ public enum FindingKind {
             Severity.WARNING,
             "MoorageReplicasLost",
             "Bring the storage node back, or replace its disk. Until then, its groups tolerate one failure less."),
+    SCRUB_FOUND_BAD(
+            Severity.WARNING,
+            "MoorageDamagedData",
+            "Check the disk, and run `moorage fsck`. The finding ends six hours after the scrub, or with the next one."),
+    SCRUB_OVERDUE(
+            Severity.WARNING,
+            "MoorageScrubOverdue",
+            "Raise scrub.bytes-per-second if a scrub is running. Otherwise bring back the stopped or locked replicas."),
     CLOCK_SKEW(Severity.WARNING, "MoorageClockSkew", "Synchronize the clocks of all machines."),
     UPDATE_STUCK(
             Severity.WARNING,
@@ -79,6 +87,10 @@ public enum FindingKind {
             Severity.WARNING,
             "MoorageReplicationUnhealthy",
             "Read status.replication of the Volume at both sites, and remove the cause."),
+    REPLICATION_BEHIND(
+            Severity.WARNING,
+            "MoorageReplicationBehind",
+            "Check the link, and the Volume at the primary site. Fail over if that site is lost."),
     JOB_KEEPS_FAILING(Severity.WARNING, "MoorageJobKeepsFailing", "Remove the cause. The job retries by itself."),
     MOVER_UNAVAILABLE(Severity.WARNING, "MoorageMoverDown", "Look at the mover's pod, and at its log."),
     OPERATOR_SILENT(Severity.WARNING, "MoorageClusterNotReconciled", "Look at the operator's pods, and at their logs."),

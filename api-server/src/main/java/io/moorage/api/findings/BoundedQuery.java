@@ -6,8 +6,11 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -22,16 +25,21 @@ final class BoundedQuery<T> {
     /** Longer than the usual intervals between scrapes. */
     private static final Duration MAX_AGE = Duration.ofMinutes(2);
 
+    /** Each instance occupies at most one thread. Idle threads end after a minute. */
+    private static final Executor THREADS = Executors.newCachedThreadPool(DaemonThreads.named("findings"));
+
     private record Answer<T>(T value, long nanos) {}
 
     private final Supplier<T> source;
     private final Duration wait;
+    private final LongSupplier nanoClock;
     private Future<?> running = CompletableFuture.completedFuture(null);
     private volatile @Nullable Answer<T> last;
 
-    BoundedQuery(Supplier<T> source, Duration wait) {
+    BoundedQuery(Supplier<T> source, Duration wait, LongSupplier nanoClock) {
         this.source = source;
         this.wait = wait;
+        this.nanoClock = nanoClock;
     }
 
     /** Returns empty if the source has failed, or has not answered in the last two minutes. */
@@ -45,15 +53,14 @@ final class BoundedQuery<T> {
             LOG.debug("a source of findings is slow, so its former answer is shown");
         }
         return Optional.ofNullable(last)
-                .filter(answer -> System.nanoTime() - answer.nanos() < MAX_AGE.toNanos())
+                .filter(answer -> nanoClock.getAsLong() - answer.nanos() < MAX_AGE.toNanos())
                 .map(Answer::value);
     }
 
     private synchronized Future<?> start() {
         if (running.isDone()) {
-            running = CompletableFuture.runAsync(
-                    () -> last = new Answer<>(source.get(), System.nanoTime()),
-                    task -> DaemonThreads.named("findings").newThread(task).start());
+            running =
+                    CompletableFuture.runAsync(() -> last = new Answer<>(source.get(), nanoClock.getAsLong()), THREADS);
         }
         return running;
     }

@@ -37,7 +37,7 @@ public final class FindingMetrics {
 
     public FindingMetrics(ControlPlane plane, HealthSurvey survey, MeterRegistry registry) {
         this.survey = survey;
-        samples = new BoundedQuery<>(() -> sample(plane, survey), WAIT);
+        samples = new BoundedQuery<>(() -> sample(plane, survey), WAIT, System::nanoTime);
         finding = gauge(
                 registry,
                 "moorage.finding",

@@ -66,8 +66,8 @@ public final class HealthSurvey {
         this.certificates = certificates;
         this.growth = growth;
         this.clock = clock;
-        this.resources = new BoundedQuery<>(reported::symptoms, SOURCE_WAIT);
-        this.jobs = new BoundedQuery<>(this::askMover, SOURCE_WAIT);
+        this.resources = new BoundedQuery<>(reported::symptoms, SOURCE_WAIT, System::nanoTime);
+        this.jobs = new BoundedQuery<>(this::askMover, SOURCE_WAIT, System::nanoTime);
     }
 
     /** Returns all findings, the worst first. */
@@ -109,6 +109,7 @@ public final class HealthSurvey {
     List<Symptom> symptoms(Availability seen) {
         List<Symptom> found = new ArrayList<>(seen.symptoms());
         found.addAll(ServedCertificates.judge(certificates.get(), clock.instant()));
+        seen.nodes().forEach(node -> found.addAll(ScrubSymptoms.of(node, clock.instant())));
         seen.volumes().forEach(volume -> found.addAll(symptomsOf(volume)));
         found.addAll(jobs.get()
                 .orElseGet(

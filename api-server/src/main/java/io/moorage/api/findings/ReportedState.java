@@ -12,7 +12,7 @@ public interface ReportedState {
     /** Returns empty until Kubernetes has answered. Neither blocks nor throws. */
     Optional<ClusterState> cluster();
 
-    /** Returns the symptoms in the statuses of all resources but Volumes. What cannot be read is a symptom too. */
+    /** Returns the symptoms in the statuses of all resources but this cluster's Volumes. What cannot be read is a symptom too. */
     List<Symptom> symptoms();
 
     /** Returns the symptoms in the status of a Volume. Neither blocks nor throws. */

@@ -273,9 +273,16 @@ final class ClusterWatch implements AutoCloseable {
         return volumes.getStore().list().stream().filter(this::belongsToCluster).toList();
     }
 
+    /** Returns the Volumes of this namespace that name another StorageCluster, which does not exist. */
+    List<Volume> volumesWithoutCluster() {
+        return volumes.getStore().list().stream()
+                .filter(volume -> !belongsToCluster(volume) && volume.lacksCluster())
+                .toList();
+    }
+
     boolean isOfOtherCluster(String name) {
         Volume volume = volumes.getStore().getByKey(namespace + "/" + name);
-        return volume != null && !belongsToCluster(volume);
+        return volume != null && !belongsToCluster(volume) && !volume.lacksCluster();
     }
 
     boolean belongsToCluster(Volume volume) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads symptoms from the conditions of any resource. A bad condition is a symptom unless its reason is known to be harmless. */
 @NullMarked
 final class ConditionSymptoms {
-    private static final String REPLICATING = "Replicating";
+    static final String REPLICATING = "Replicating";
 
     /** All other types, also unknown ones, are bad unless they are True. */
     private static final Set<String> BAD_IF_TRUE = Set.of(Moorage.DEGRADED, Moorage.SPACE_LOW, Moorage.STALLED);

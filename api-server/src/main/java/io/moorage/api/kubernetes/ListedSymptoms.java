@@ -12,6 +12,7 @@ import io.moorage.crds.StorageUser;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -46,11 +47,16 @@ final class ListedSymptoms {
                         user -> mayBeOwnCluster(user.getSpec().clusterRef())));
     }
 
+    /** A resource whose Volume or StorageCluster does not exist belongs to no cluster. All clusters of the namespace report it. */
     List<Symptom> list() {
-        return kinds.stream().flatMap(kind -> kind.symptoms().stream()).toList();
+        return Stream.concat(
+                        kinds.stream().map(PacedListing::symptoms),
+                        watch.volumesWithoutCluster().stream()
+                                .map(volume -> ResourceSymptoms.of(volume, Instant.now())))
+                .flatMap(List::stream)
+                .toList();
     }
 
-    /** A resource whose Volume does not exist belongs to no cluster. All clusters of the namespace report it. */
     private boolean mayBeOwnVolume(@Nullable Reference volume) {
         return volume == null || !watch.isOfOtherCluster(volume.name());
     }
@@ -67,7 +73,10 @@ final class ListedSymptoms {
                         .resources(type)
                         .inNamespace(kubernetes.namespace())
                         .list(options),
-                each -> each.unreadable().isPresent() || each.getSpec() == null || isOwn.test(each)
+                each -> each.unreadable().isPresent()
+                                || each.getSpec() == null
+                                || each.lacksCluster()
+                                || isOwn.test(each)
                         ? ResourceSymptoms.of(each, Instant.now())
                         : List.of(),
                 System::nanoTime);

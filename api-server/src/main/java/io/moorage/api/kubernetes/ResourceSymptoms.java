@@ -34,6 +34,9 @@ public final class ResourceSymptoms {
     /** As for the alert MoorageBackupOverdue. */
     private static final Duration LONGEST_RUN = Duration.ofHours(6);
 
+    /** As for the alert MoorageReplicationBehind. Even an idle volume gets a checkpoint every minute. */
+    private static final Duration MAX_CHECKPOINT_AGE = Duration.ofMinutes(15);
+
     private final List<Symptom> found = new ArrayList<>();
     private final String resource;
     private final Instant now;
@@ -118,6 +121,7 @@ public final class ResourceSymptoms {
         if (copy == null) {
             return;
         }
+        checkIsRecent(copy, status.conditions());
         boolean isReported = found.stream().anyMatch(each -> each.kind() == FindingKind.REPLICATION_UNHEALTHY);
         if (!isReported && copy.unsentKeys() != null && !copy.unsentKeys().isEmpty()) {
             found.add(FindingKind.REPLICATION_UNHEALTHY
@@ -135,6 +139,17 @@ public final class ResourceSymptoms {
         if (copy.lackedAtPromotion() != null && !copy.lackedAtPromotion().isEmpty()) {
             found.add(FindingKind.LACKED_AT_PROMOTION.of(
                     resource, "the volume was promoted without the keys in status.replication.lackedAtPromotion"));
+        }
+    }
+
+    /** The condition Replicating stays True if the link is too slow, and at a standby whose primary is gone. */
+    private void checkIsRecent(SiteTypes.ReplicationStatus copy, List<Condition> conditions) {
+        boolean lacksNothing = copy.lagSeconds() != null && copy.lagSeconds() == 0;
+        if (!lacksNothing
+                && hasHeld(conditions, ConditionSymptoms.REPLICATING, Duration.ZERO)
+                && ConditionSymptoms.isOlder(copy.checkpointTime(), MAX_CHECKPOINT_AGE, now)) {
+            found.add(FindingKind.REPLICATION_BEHIND.of(
+                    resource, "the copy may lack all writes since " + copy.checkpointTime()));
         }
     }
 

@@ -71,6 +71,11 @@ class TroubleTableTest {
                             s.phase = Phase.DEGRADED;
                         },
                         s -> s.node.setState(NodeState.NODE_STATE_STOPPING));
+            case SCRUB_FOUND_BAD ->
+                List.of(
+                        s -> s.node.getScrubBuilder().setBad(1),
+                        s -> s.node.getScrubBuilder().setBad(1).setFinishedMs(System.currentTimeMillis()));
+            case SCRUB_OVERDUE -> List.of(s -> s.node.setScrubOverdue(true));
             case CLOCK_SKEW -> List.of(s -> s.node.setClockAheadMs(-90_000));
             case UPDATE_STUCK -> List.of(s -> s.condition("StorageCluster", "Progressing", "False", "UpdateStuck"));
             case BACKUP_FAILING ->
@@ -84,6 +89,10 @@ class TroubleTableTest {
                         s -> s.condition("Volume", "Replicating", "False", "SendFailed"),
                         s -> s.status("Volume", "replication: {unsentKeys: [k]}"),
                         s -> s.status("Volume", "replication: {differingObjects: 1}"));
+            case REPLICATION_BEHIND ->
+                List.of(
+                        s -> reportOldCheckpoint(s, "True", "Following", "null"),
+                        s -> reportOldCheckpoint(s, "True", "Sending", "1000"));
             case JOB_KEEPS_FAILING ->
                 List.of(s -> s.jobs.addJobsBuilder()
                         .setId("ownership")
@@ -109,6 +118,12 @@ class TroubleTableTest {
                         s -> s.resource("Volume", "moorage.io/pause: 'true'", ""),
                         s -> s.resource("StorageCluster", "metadata: {name: a}\nspec: {paused: true}"));
         };
+    }
+
+    private static void reportOldCheckpoint(SimulatedSources sources, String status, String reason, String lagSeconds) {
+        sources.status("Volume", """
+                conditions: [{type: Replicating, status: '%s', reason: %s, lastTransitionTime: '2020-01-01T00:00:00Z'}],
+                  replication: {checkpointTime: '2020-01-01T00:00:00Z', lagSeconds: %s}""".formatted(status, reason, lagSeconds));
     }
 
     private void serveCertificate(SimulatedSources sources, Duration left) throws Exception {
@@ -171,6 +186,9 @@ class TroubleTableTest {
         sources.condition("ScheduledBackup", "Ready", "False", "NotDueYet");
         sources.condition("Backup", "Ready", "False", "Copying");
         sources.condition("Volume", "EncryptionReady", "False", "Migrating");
+        reportOldCheckpoint(sources, "False", "Demoted", "null");
+        reportOldCheckpoint(sources, "True", "Sending", "0");
+        sources.node.setVerifiedMs(1).getScrubBuilder().setBad(1).setFinishedMs(1);
         assertThat(sources.findings(ClusterRole.ADMIN)).isEmpty();
     }
 

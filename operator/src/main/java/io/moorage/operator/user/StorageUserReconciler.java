@@ -133,7 +133,7 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
         if (cluster.isEmpty()) {
             return refuse(
                     user,
-                    "ClusterNotFound",
+                    Moorage.CLUSTER_NOT_FOUND,
                     "StorageCluster " + user.getSpec().clusterRef().name() + " does not exist in namespace "
                             + namespace);
         }

@@ -3,6 +3,7 @@ package io.moorage.operator.volume;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.client.MoorageException;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.SnapshotStatusBuilder;
 import io.moorage.crds.StorageCluster;
@@ -56,7 +57,8 @@ final class ClusterWideSnapshots {
         StorageCluster cluster = clusters.apply(name).orElse(null);
         if (cluster == null) {
             return SnapshotStep.waiting(
-                    "ClusterNotFound", "StorageCluster " + name + " does not exist; check spec.clusterRef.name");
+                    Moorage.CLUSTER_NOT_FOUND,
+                    "StorageCluster " + name + " does not exist; check spec.clusterRef.name");
         }
         if (CustomResources.isPaused(cluster)) {
             return SnapshotStep.waiting(

@@ -212,7 +212,7 @@ final class SnapshotLifecycle {
         Optional<StorageCluster> cluster = clusters.apply(clusterName);
         if (cluster.isEmpty()) {
             return SnapshotStep.waiting(
-                    "ClusterNotFound", "StorageCluster " + clusterName + " of " + name + " does not exist");
+                    Moorage.CLUSTER_NOT_FOUND, "StorageCluster " + clusterName + " of " + name + " does not exist");
         }
         if (CustomResources.isPaused(cluster.get())) {
             return SnapshotStep.waiting(

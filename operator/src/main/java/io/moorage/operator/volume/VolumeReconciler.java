@@ -273,7 +273,7 @@ public final class VolumeReconciler implements Reconciler<Volume> {
 
     private static Explanation clusterNotFound(Volume volume) {
         return new Explanation(
-                "ClusterNotFound",
+                Moorage.CLUSTER_NOT_FOUND,
                 "StorageCluster " + volume.getSpec().clusterRef().name() + " does not exist in namespace "
                         + volume.getMetadata().getNamespace()
                         + "; create it, or create the Volume anew with another spec.clusterRef.name");

@@ -265,8 +265,8 @@ class StorageClusterReconcilerTest {
                     .filteredOn(name -> name.startsWith("moorage_"))
                     .containsExactlyElementsOf(DocumentedMetrics.of("operator").stream()
                             .filter(name -> !name.startsWith("moorage_cold_"))
-                            .filter(name ->
-                                    name.startsWith("moorage_") && !name.matches("moorage_(backup|replication)_.*"))
+                            .filter(name -> name.startsWith("moorage_")
+                                    && !name.matches("moorage_(backup|replication|resources)_.*"))
                             .toList());
             assertThat(kubernetes.metrics().scrape())
                     .containsPattern(

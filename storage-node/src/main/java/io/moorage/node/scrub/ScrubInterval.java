@@ -20,6 +20,16 @@ public record ScrubInterval(Duration length, String nodeId, long createdMs) {
         return last == null || last.verifiedMs() == 0 ? createdMs : last.verifiedMs();
     }
 
+    /**
+     * Returns whether data has gone unverified for one and a half intervals. A running scrub gets half an interval, because a node that
+     * was stopped, or ran a release without intervals, could not begin sooner.
+     */
+    boolean isOverdue(@Nullable ScrubProgress last, long nowMs) {
+        long halfMs = length.toMillis() / 2;
+        boolean isCatchingUp = last != null && last.isRunning() && nowMs - last.startedMs() < halfMs;
+        return !length.isZero() && nowMs - verifiedMs(last) > 3 * halfMs && !isCatchingUp;
+    }
+
     /** Returns how long the next scrub can wait; zero or less if it is due. */
     long waitMs(@Nullable ScrubProgress last, long nowMs) {
         if (length.isZero()) {

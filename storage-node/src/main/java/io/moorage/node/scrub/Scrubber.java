@@ -107,6 +107,11 @@ public final class Scrubber implements AutoCloseable {
         return interval.verifiedMs(progress);
     }
 
+    /** See {@link ScrubInterval#isOverdue}. Returns false until a starting node has had the time to begin a scrub. */
+    public synchronized boolean isOverdue() {
+        return System.nanoTime() - settledNanos > START_DELAY.toNanos() && interval.isOverdue(progress, clock.millis());
+    }
+
     public Duration interval() {
         return interval.length();
     }

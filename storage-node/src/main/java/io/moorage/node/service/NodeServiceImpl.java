@@ -135,7 +135,7 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
         info.setSupportedFormat(raft.formatUpgrade().supportedFormat());
         raft.formatUpgrade().allowedFormat().ifPresent(info::setAllowedFormat);
         scrubber.info().ifPresent(info::setScrub);
-        info.setVerifiedMs(scrubber.verifiedMs());
+        info.setVerifiedMs(scrubber.verifiedMs()).setScrubOverdue(scrubber.isOverdue());
         long aheadMs = raft.clock().millis() - callersClockMs;
         if (callersClockMs != 0 && Math.abs(aheadMs) > StoreLimits.MAX_CLOCK_SKEW.toMillis()) {
             info.setClockAheadMs(aheadMs);

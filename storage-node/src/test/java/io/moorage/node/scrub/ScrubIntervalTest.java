@@ -33,6 +33,24 @@ class ScrubIntervalTest {
     }
 
     @Test
+    void isOverdueByTheLastSuccessUnlessAScrubCatchesUp() {
+        ScrubInterval interval = monthly("a");
+        assertThat(interval.isOverdue(null, CREATED + 44 * DAY)).isFalse();
+        assertThat(interval.isOverdue(null, CREATED + 46 * DAY)).isTrue();
+        assertThat(new ScrubInterval(Duration.ZERO, "a", CREATED).isOverdue(null, 2 * CREATED))
+                .isFalse();
+
+        long upgraded = CREATED + 400 * DAY;
+        ScrubProgress first = ScrubProgress.begin(0, upgraded, null);
+        assertThat(interval.isOverdue(first, upgraded + 14 * DAY)).isFalse();
+        assertThat(interval.isOverdue(first, upgraded + 16 * DAY)).isTrue();
+        assertThat(interval.isOverdue(first.finish(upgraded + DAY), upgraded + DAY))
+                .isFalse();
+        assertThat(interval.isOverdue(first.partial().finish(upgraded + DAY), upgraded + DAY))
+                .isTrue();
+    }
+
+    @Test
     void onlyAWholeScrubCountsAlsoAfterARestart(@TempDir Path directory) throws IOException {
         Path file = directory.resolve("scrub.json");
         ScrubProgress whole = ScrubProgress.begin(0, CREATED + DAY, null).finish(CREATED + 2 * DAY);
