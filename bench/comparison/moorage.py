@@ -16,9 +16,32 @@ S3_PORT_OFFSET = 70
 FOREIGN_VARIABLES = ("MOORAGE_API", "MOORAGE_CREDENTIALS", "MOORAGE_CA_FILE")
 
 
-class Moorage(S3Store):
-    needs_warmup = True
+class ObjectsAndKeys(S3Store):
+    """What a cluster and `serve` share. Keys go to the first port of the store."""
 
+    needs_warmup = True
+    _authorization: dict[str, str]
+
+    def connect(self, port: int, access_key: str, secret_key: str, *, create_bucket: bool) -> None:
+        basic = base64.b64encode(f"{access_key}:{secret_key}".encode()).decode()
+        self._authorization = {"Authorization": f"Basic {basic}"}
+        super().connect(port, access_key, secret_key, create_bucket=create_bucket)
+
+    def supports(self, row: Row) -> bool:
+        return True
+
+    def put(self, api: Api, key: str, size: int) -> Request:
+        if api is Api.OBJECTS:
+            return super().put(api, key, size)
+        return Request(self.port, "PUT", f"/kv/{BUCKET}/{key}", self._authorization, payload=size)
+
+    def get(self, api: Api, key: str) -> Request:
+        if api is Api.OBJECTS:
+            return super().get(api, key)
+        return Request(self.port, "GET", f"/kv/{BUCKET}/{key}", self._authorization)
+
+
+class Moorage(ObjectsAndKeys):
     def __init__(
         self, directory: Path, port: int, name: str, launcher: Path, nodes: int, variables: dict[str, str]
     ) -> None:
@@ -27,7 +50,6 @@ class Moorage(S3Store):
         self._launcher = str(launcher)
         self._nodes = nodes
         self._data = directory / "data"
-        self._authorization: dict[str, str] = {}
         self.environment = {**os.environ, **variables, **NO_METADATA, "MOORAGE_DATA": str(self._data)}
         for variable in FOREIGN_VARIABLES:
             self.environment.pop(variable, None)
@@ -44,10 +66,7 @@ class Moorage(S3Store):
 
     def start(self) -> None:
         self.run(self._launcher, "up", "--nodes", str(self._nodes), "--port-base", str(self.port), "--volume", BUCKET)
-        access_key, secret_key = self.create_user()
-        basic = base64.b64encode(f"{access_key}:{secret_key}".encode()).decode()
-        self._authorization = {"Authorization": f"Basic {basic}"}
-        self.connect(self.port + S3_PORT_OFFSET, access_key, secret_key, create_bucket=False)
+        self.connect(self.port + S3_PORT_OFFSET, *self.create_user(), create_bucket=False)
         self.pids = {file.stem: int(file.read_text().split()[0]) for file in sorted(self._data.glob("run/*.pid"))}
 
     def create_user(self) -> tuple[str, str]:
@@ -79,16 +98,3 @@ class Moorage(S3Store):
     def stop(self) -> None:
         if self._data.exists():
             self.run(self._launcher, "down", "--signal", "KILL")
-
-    def supports(self, row: Row) -> bool:
-        return True
-
-    def put(self, api: Api, key: str, size: int) -> Request:
-        if api is Api.OBJECTS:
-            return super().put(api, key, size)
-        return Request(self.port, "PUT", f"/kv/{BUCKET}/{key}", self._authorization, payload=size)
-
-    def get(self, api: Api, key: str) -> Request:
-        if api is Api.OBJECTS:
-            return super().get(api, key)
-        return Request(self.port, "GET", f"/kv/{BUCKET}/{key}", self._authorization)

@@ -5,17 +5,16 @@ import os
 import secrets
 from pathlib import Path
 
-from .moorage import FOREIGN_VARIABLES
+from .moorage import FOREIGN_VARIABLES, ObjectsAndKeys
 from .peers import Minio, Peer
 from .request import HOST
 from .store import BUCKET, NO_METADATA, S3Store, has_only_loopback
 
 
-class Serve(S3Store):
+class Serve(ObjectsAndKeys):
     name = "serve"
     durability = "`moorage serve`: one process. One copy, synced before the answer"
     copies = 1
-    needs_warmup = True
 
     def __init__(
         self, directory: Path, port: int, launcher: Path, variables: dict[str, str], cgroup: Path | None = None
