@@ -66,6 +66,25 @@
   <build>
     <plugins>
       <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>properties-maven-plugin</artifactId>
+        <version>1.3.1</version>
+        <executions>
+          <execution>
+            <id>jvm-options</id>
+            <phase>initialize</phase>
+            <goals>
+              <goal>read-project-properties</goal>
+            </goals>
+            <configuration>
+              <files>
+                <file>${project.basedir}/../charts/moorage/jvm.properties</file>
+              </files>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.cyclonedx</groupId>
         <artifactId>cyclonedx-maven-plugin</artifactId>
         <version>2.9.3</version>
@@ -135,9 +154,9 @@
             </entrypoint>
             <environment>
               <!-- Options of every program. Those that depend on the pod, such as the heap, are in JAVA_TOOL_OPTIONS. -->
-              <JDK_JAVA_OPTIONS>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:MetaspaceSize=128m</JDK_JAVA_OPTIONS>
-              <!-- The options of serve, as in the launcher, and of its health check. Every pod of the chart and of the operator replaces them. -->
-              <JAVA_TOOL_OPTIONS>${image.sharing} -Xlog:cds*=off -XX:+UseSerialGC -XX:-UsePerfData -Xms96m -XX:MaxRAMPercentage=32 -XX:MinHeapFreeRatio=15 -XX:MaxHeapFreeRatio=25 -XX:-ShrinkHeapInSteps -XX:TrimNativeHeapInterval=3000 -XX:+UseCompressedOops -XX:ReservedCodeCacheSize=240m -XX:+ExitOnOutOfMemoryError -XX:TieredStopAtLevel=1 -Djdk.reflect.useNativeAccessorOnly=true -XX:+UseTransparentHugePages -Djava.library.path=/app</JAVA_TOOL_OPTIONS>
+              <JDK_JAVA_OPTIONS>${jvm_image}</JDK_JAVA_OPTIONS>
+              <!-- The options of serve and of its health check. Every pod of the chart and of the operator replaces them. -->
+              <JAVA_TOOL_OPTIONS>${image.sharing} -Xlog:cds*=off ${jvm_image_serve} -Djava.library.path=/app</JAVA_TOOL_OPTIONS>
               <!-- Java decodes file names by the locale. -->
               <LC_ALL>C.UTF-8</LC_ALL>
               <!-- RocksDB's native library is there, and not in its jar. -->

@@ -73,6 +73,13 @@
         <directory>src/main/resources</directory>
         <filtering>true</filtering>
       </resource>
+      <resource>
+        <directory>${project.basedir}/../charts/moorage</directory>
+        <includes>
+          <include>jvm.properties</include>
+        </includes>
+        <targetPath>io/moorage/protocol</targetPath>
+      </resource>
     </resources>
     <plugins>
       <plugin>

@@ -99,7 +99,7 @@ spec:
       args: [io.moorage.operator.install.ApplyDefinitionsMain]
       env:
         - name: JAVA_TOOL_OPTIONS
-          value: "-XX:MaxRAMPercentage=50 -XX:+UseSerialGC -XX:TieredStopAtLevel=1"
+          value: {{ include "moorage.jvmOptions" (list . "hook") | quote }}
       resources:
         requests:
           cpu: 100m

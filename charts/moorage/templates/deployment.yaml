@@ -68,7 +68,7 @@ spec:
             - name: LOG_FORMAT
               value: {{ .Values.operator.logFormat }}
             - name: JAVA_TOOL_OPTIONS
-              value: {{ printf "-XX:MaxRAMPercentage=50 -XX:+ExitOnOutOfMemoryError -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5 %s" .Values.operator.javaOptions | trim | quote }}
+              value: {{ printf "%s %s" (include "moorage.jvmOptions" (list . "operator")) .Values.operator.javaOptions | trim | quote }}
             {{- with .Values.operator.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

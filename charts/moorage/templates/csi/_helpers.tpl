@@ -12,7 +12,7 @@ labels:
   {{- include "moorage.hookLabels" . | nindent 2 }}
 {{- end -}}
 
-{{/* Container that runs a part of the driver. Also takes its name, its resources, and options of the JVM. */}}
+{{/* Container that runs a part of the driver. Also takes the name of that part. */}}
 {{- define "moorage.csi.program" -}}
 name: {{ .part }}
 image: {{ include "moorage.image" . | quote }}
@@ -33,5 +33,5 @@ env:
   - name: MALLOC_ARENA_MAX
     value: "2"
   - name: JAVA_TOOL_OPTIONS
-    value: -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError -XX:-UsePerfData -Djna.tmpdir=/tmp -Dsun.net.inetaddr.ttl=5 {{ .javaOptions }}
+    value: {{ include "moorage.jvmOptions" (list . (printf "csi_%s" .part)) }}
 {{- end -}}

@@ -1,6 +1,6 @@
 {{- include "moorage.restoreText" . -}}
 {{- if (.Values.csi).enabled }}
-{{- $context := merge (dict "component" "csi-controller" "part" "controller" "javaOptions" "-XX:MaxRAMPercentage=35 -XX:TieredStopAtLevel=1") . }}
+{{- $context := merge (dict "component" "csi-controller" "part" "controller") . }}
 {{- $sidecars := dict "provisioner" (list "--extra-create-metadata" "--worker-threads=10") "resizer" (list "--handle-volume-inuse-error=false") }}
 {{- if .Values.csi.snapshots }}
 {{- $_ := set $sidecars "snapshotter" list }}

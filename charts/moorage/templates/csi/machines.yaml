@@ -2,8 +2,6 @@
 {{- if (.Values.csi).enabled }}
 {{- $kubelet := .Values.csi.kubeletDirectory }}
 {{- $directory := printf "%s/plugins/%s" $kubelet .Values.csi.driverName }}
-{{- /* The daemon's options are those of DaemonLauncher. */}}
-{{- $javaOptions := dict "plugin" "-Xmx64m -XX:TieredStopAtLevel=1" "daemon" "-Xms32m -Xmx128m -Xmn16m -Xss512k -XX:MaxDirectMemorySize=192m" }}
 {{- $account := printf "%s-csi-machine" (include "moorage.fullname" .) }}
 # It has no token and no right to any resource. Platforms grant privileged pods by ServiceAccount.
 apiVersion: v1
@@ -12,7 +10,7 @@ metadata:
   {{- include "moorage.csi.metadata" (merge (dict "component" "csi-machine") .) | nindent 2 }}
 automountServiceAccountToken: false
 {{- range $part := list "plugin" "daemon" }}
-{{- $context := merge (dict "component" (printf "csi-%s" $part) "part" $part "javaOptions" (get $javaOptions $part)) $ }}
+{{- $context := merge (dict "component" (printf "csi-%s" $part) "part" $part) $ }}
 ---
 # The node plugin and the mount daemon both hold the descriptor of each mount, so that either can restart under open files.
 apiVersion: apps/v1

@@ -35,7 +35,7 @@ spec:
         - {{ include "moorage.fullname" . | quote }}
       env:
         - name: JAVA_TOOL_OPTIONS
-          value: "-XX:MaxRAMPercentage=50 -XX:+UseSerialGC -XX:TieredStopAtLevel=1"
+          value: {{ include "moorage.jvmOptions" (list . "hook") | quote }}
       resources:
         requests:
           cpu: 100m

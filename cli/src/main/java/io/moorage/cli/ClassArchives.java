@@ -5,6 +5,7 @@ import io.moorage.cli.process.JavaCommand;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.localkubernetes.controllers.VolumeClaims;
 import io.moorage.node.kv.RocksLibrary;
+import io.moorage.protocol.JvmOptions;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SystemFiles;
 import java.io.IOException;
@@ -142,7 +143,7 @@ final class ClassArchives {
 
     private static Process start(List<String> options) throws IOException {
         List<String> command = JavaCommand.base();
-        command.addAll(List.of("-Xmx512m", "-Xmn32m", "-XX:TieredStopAtLevel=1"));
+        command.addAll(JvmOptions.of("archive_writer"));
         command.addAll(options);
         ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
         ManagedProcess.removeMoorageVariables(builder);

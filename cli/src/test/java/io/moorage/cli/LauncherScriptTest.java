@@ -22,6 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 class LauncherScriptTest {
     private static final String MAC_JDK = "Library/Java/JavaVirtualMachines/a.jdk/Contents/Home";
 
+    private static final Path OPTIONS = Path.of("../charts/moorage/jvm.properties");
+
     private final Map<String, String> environment = new HashMap<>();
     private Path root;
     private Path log;
@@ -42,6 +44,9 @@ class LauncherScriptTest {
                         .replaceAll("(?<=[ ={,])(?=/usr/(lib|bin|local)|/opt/)", inRoot)
                         .replace("{,", "{" + "\"" + root + "\","));
         Files.writeString(root.resolve("checkout/pom.xml"), "  <version>1</version>\n");
+        Files.copy(
+                OPTIONS,
+                Files.createDirectories(root.resolve("checkout/charts/moorage")).resolve("jvm.properties"));
         script("checkout/mvnw", "echo \"built with $JAVA_HOME\" >>\"$LOG\"; mkdir -p cli/target/moorage/lib");
         Files.createDirectories(root.resolve("usr/bin"));
         for (String tool : List.of("bash", "find", "sed", "ls", "head", "mkdir", "mv", "touch")) {
@@ -137,6 +142,8 @@ class LauncherScriptTest {
         assertFails("opt/moorage-1/lib lacks the command's jars");
         Path lib = Files.createDirectory(root.resolve("opt/moorage-1/lib"));
         Files.createFile(lib.resolve("moorage-cli-1.jar"));
+        assertFails("opt/moorage-1/jvm.properties is missing");
+        Files.copy(OPTIONS, lib.resolveSibling("jvm.properties"));
         assertThat(run("status").status()).isZero();
         assertThat(calls()).last().isEqualTo("ran " + jre + " status");
         assertThat(root.resolve("opt/moorage-1/classes-21/made-for")).exists();

@@ -1,6 +1,7 @@
 package io.moorage.mount;
 
 import io.moorage.mount.control.ControlMessage;
+import io.moorage.protocol.JvmOptions;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,19 +17,6 @@ import org.jspecify.annotations.Nullable;
 /** Runs a {@link MountDaemon} as a child process. A {@link MountHolder.Listener} calls it whenever no daemon listens. Thread-safe. */
 @NullMarked
 public final class DaemonLauncher {
-    /** With these options, and MALLOC_ARENA_MAX=2 in its environment, a daemon stays within 400 MiB. */
-    public static final List<String> JVM_OPTIONS = List.of(
-            "-Xms32m",
-            "-Xmx128m",
-            "-Xmn16m",
-            "-Xss512k",
-            "-XX:MaxDirectMemorySize=192m",
-            "-XX:+UseSerialGC",
-            "-XX:-UsePerfData",
-            "-XX:+ExitOnOutOfMemoryError");
-
-    /** From JDK 24 on, native access and sun.misc.Unsafe print warnings unless they are allowed. */
-    private static final int FIRST_JDK_WITH_NATIVE_ACCESS_CHECK = 24;
 
     /** A daemon that ends at once is started again after this time. */
     private static final long MIN_START_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -42,10 +30,8 @@ public final class DaemonLauncher {
         Path directory = stateDirectory.toAbsolutePath();
         List<String> words = new ArrayList<>();
         words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        words.addAll(JVM_OPTIONS);
-        if (Runtime.version().feature() >= FIRST_JDK_WITH_NATIVE_ACCESS_CHECK) {
-            words.addAll(List.of("--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow"));
-        }
+        words.addAll(JvmOptions.of("mount", "mount_memory"));
+        words.addAll(JvmOptions.nativeAccess());
         words.add("-Dlogback.configurationFile=logback-mount-file.xml");
         words.add("-Dmoorage.log=" + directory.resolve("daemon.log"));
         words.addAll(moreJvmOptions);

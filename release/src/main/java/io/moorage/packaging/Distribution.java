@@ -71,9 +71,9 @@ public final class Distribution {
                 jars.stream().map(jar -> "/app/libs/" + jar.getFileName()).collect(Collectors.joining(":")));
     }
 
-    /** Writes the jars of other projects, Moorage's jars, and the licences. Returns the written jars in the order of the class path. */
-    List<Path> write(Path forLibraries, Path forModules, Path forLicenses) throws IOException {
-        for (Path directory : List.of(forLibraries, forModules, forLicenses)) {
+    /** Writes the jars of other projects, Moorage's jars, the JVM's options and the licences. Returns the written jars in the order of the class path. */
+    List<Path> write(Path forLibraries, Path forModules, Path forTexts) throws IOException {
+        for (Path directory : List.of(forLibraries, forModules, forTexts)) {
             Files.createDirectories(directory);
         }
         List<Path> written = new ArrayList<>();
@@ -91,8 +91,9 @@ public final class Distribution {
                 libraries.add(Library.read(jar));
             }
         }
-        Files.copy(checkout.resolve("LICENSE"), forLicenses.resolve("LICENSE"));
-        Files.writeString(forLicenses.resolve("THIRD-PARTY-NOTICES.txt"), Notices.of(libraries));
+        Files.copy(checkout.resolve("charts/moorage/jvm.properties"), forTexts.resolve("jvm.properties"));
+        Files.copy(checkout.resolve("LICENSE"), forTexts.resolve("LICENSE"));
+        Files.writeString(forTexts.resolve("THIRD-PARTY-NOTICES.txt"), Notices.of(libraries));
         return written;
     }
 

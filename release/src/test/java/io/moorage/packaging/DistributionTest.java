@@ -31,6 +31,8 @@ class DistributionTest {
     void buildCommand() throws IOException {
         jar(root.resolve("cli/target/moorage/lib/moorage-cli-1.0.0.jar"), "Main.class");
         Files.writeString(root.resolve("LICENSE"), "ours");
+        Files.writeString(
+                Files.createDirectories(root.resolve("charts/moorage")).resolve("jvm.properties"), "options");
     }
 
     @Test
@@ -49,6 +51,7 @@ class DistributionTest {
         assertThat(root.resolve("files/class-path"))
                 .hasContent("/app/libs/moorage-cli-1.0.0.jar:/app/libs/zstd-1.jar:/app/libs/rocksdbjni-1.jar"
                         + ":/app/libs/epoll-arm64-1.jar");
+        assertThat(root.resolve("files/jvm.properties")).hasContent("options");
         assertThat(notices()).contains("org.example:epoll-arm64:1").doesNotContain("epoll-amd64");
     }
 

@@ -15,6 +15,7 @@ import io.moorage.mount.control.MountException;
 import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.control.MountStatus;
 import io.moorage.mount.linux.KernelMounts;
+import io.moorage.protocol.JvmOptions;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.config.UserText;
 import io.moorage.sdk.http.ApiException;
@@ -199,7 +200,7 @@ public final class MountCommand extends CliCommand {
         // Only the ciphers of TLS repay the optimizing compiler; see docs/development/design/runtime.md.
         List<String> jvmOptions = JavaCommand.forSmallRequests();
         if (!settings.access().url().startsWith("https:")) {
-            jvmOptions.add("-XX:TieredStopAtLevel=1");
+            jvmOptions.addAll(JvmOptions.of("c1_alone"));
         }
         try (MountHolder holder = MountHolder.open(state, new Events(new DaemonLauncher(state, jvmOptions), state))) {
             Thread onSignal = new Thread(() -> {

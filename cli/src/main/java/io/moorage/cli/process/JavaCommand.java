@@ -1,5 +1,6 @@
 package io.moorage.cli.process;
 
+import io.moorage.protocol.JvmOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -8,8 +9,6 @@ import java.util.regex.Pattern;
 
 /** Builds the command lines of a local cluster's processes, which run on this JDK and class path. */
 public final class JavaCommand {
-    /** From JDK 24 on, native access and sun.misc.Unsafe print warnings unless they are allowed. */
-    private static final int FIRST_JDK_WITH_NATIVE_ACCESS_CHECK = 24;
 
     /** Older JDKs refuse to start with the log tag aot. */
     private static final int FIRST_JDK_WITH_AOT_LOG = 25;
@@ -24,13 +23,9 @@ public final class JavaCommand {
      */
     private static final String CHILD_JVM_OPTIONS = "moorage.jvm-options";
 
-    /** The heap grows from here when it is needed. Its young generation, a third of it, is resident even in an idle process. */
-    private static final int INITIAL_HEAP_MIB = 96;
-
     /** With fewer cores, the optimizing compilers of five JVMs take their CPU from the requests; see docs/development/design/runtime.md. */
     private static final int MIN_CORES_FOR_C2 = 8;
 
-    private static final String SERIAL_COLLECTOR = "-XX:+UseSerialGC";
     private static final Pattern ANY_COLLECTOR = Pattern.compile("-XX:\\+Use(Serial|G1|Parallel|Z|Shenandoah)GC");
     private static final List<String> VARIABLES_OF_EVERY_JVM =
             List.of("JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS");
@@ -45,7 +40,7 @@ public final class JavaCommand {
         String options = System.getProperty(CHILD_JVM_OPTIONS, System.getenv(JVM_OPTIONS));
         if (options != null && !options.isBlank()) {
             if (choosesCollector(options)) {
-                command.remove(SERIAL_COLLECTOR);
+                command.removeAll(JvmOptions.of("collector"));
             }
             command.addAll(List.of(options.trim().split("\\s+")));
         }
@@ -54,31 +49,15 @@ public final class JavaCommand {
 
     /** Returns the options of a JVM that answers one small request after the other. The list is modifiable. */
     public static List<String> forSmallRequests() {
-        List<String> command = new ArrayList<>();
-        // The first requests take ten times as long in the interpreter. So compile a method after 64 calls, not 256.
-        command.addAll(List.of(
-                "-XX:Tier0InvokeNotifyFreqLog=5",
-                "-XX:Tier3InvocationThreshold=50",
-                "-XX:Tier3MinInvocationThreshold=25",
-                "-XX:Tier3CompileThreshold=500"));
-        if (System.getProperty("os.name").equals("Linux")) {
-            // A request runs through much code once, so its time depends on misses of the TLB; see
-            // docs/development/design/runtime.md. Only JVMs for Linux know the option. They ignore it if the kernel has
-            // no such pages.
-            command.add("-XX:+UseTransparentHugePages");
-        }
-        return command;
+        return System.getProperty("os.name").equals("Linux")
+                ? JvmOptions.of("compile_early", "huge_pages")
+                : JvmOptions.of("compile_early");
     }
 
     /** Command line of the supervisor, which passes this program's JVM options and class archive on to the pods. */
     public static List<String> ofSupervisor(String mainClass, ManagedProcess process, Path directory, int heapMiB) {
         List<String> command = jvm(process, ClassArchive.CONTROL_PLANE, heapMiB);
-        // Most of the supervisor's code runs a few hundred times, at its start. Interpreting that is cheaper than
-        // compiling it.
-        command.addAll(List.of(
-                "-XX:Tier3InvocationThreshold=1000",
-                "-XX:Tier3MinInvocationThreshold=500",
-                "-XX:Tier3CompileThreshold=6000"));
+        command.addAll(JvmOptions.of("compile_late"));
         String options = System.getenv(JVM_OPTIONS);
         if (options != null) {
             command.add("-D" + CHILD_JVM_OPTIONS + "=" + options);
@@ -93,15 +72,10 @@ public final class JavaCommand {
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         // Several JVMs share a laptop: parallel collectors would compete for its cores.
         if (VARIABLES_OF_EVERY_JVM.stream().noneMatch(name -> choosesCollector(System.getenv(name)))) {
-            command.add(SERIAL_COLLECTOR);
+            command.addAll(JvmOptions.of("collector"));
         }
-        if (Runtime.version().feature() >= FIRST_JDK_WITH_NATIVE_ACCESS_CHECK) {
-            command.add("--enable-native-access=ALL-UNNAMED");
-            command.add("--sun-misc-unsafe-memory-access=allow");
-        }
-        // Each of these would otherwise cause full collections while the process starts.
-        command.add("-XX:MetaspaceSize=128m");
-        command.add("-XX:ReservedCodeCacheSize=240m");
+        command.addAll(JvmOptions.nativeAccess());
+        command.addAll(JvmOptions.of("start"));
         // An archive of another build is ignored; the JVM should not warn about it.
         command.add("-Xlog:disable");
         command.add("-Xlog:all=error,cds*=off"
@@ -116,22 +90,19 @@ public final class JavaCommand {
 
     private static List<String> jvm(ManagedProcess process, ClassArchive archive, int heapMiB) {
         List<String> command = base();
-        command.add("-Xms" + INITIAL_HEAP_MIB + "m");
+        command.addAll(JvmOptions.of("local"));
         command.add("-Xmx" + heapMiB + "m");
         command.add("-XX:MaxDirectMemorySize=" + heapMiB / 2 + "m");
         if (Runtime.getRuntime().availableProcessors() < MIN_CORES_FOR_C2) {
-            command.add("-XX:TieredStopAtLevel=1");
+            command.addAll(JvmOptions.of("c1_alone"));
         }
-        command.add("-XX:+ExitOnOutOfMemoryError");
         command.add("-XX:ErrorFile=" + process.logFile().resolveSibling(process.name() + ".crash"));
         command.add("-Dlogback.configurationFile=moorage-local-logback.xml");
         command.add("-Dmoorage.log=" + process.logFile());
         String archives = System.getProperty(ClassArchive.DIRECTORY, "");
         if (!archives.isEmpty() && Files.exists(archive.in(Path.of(archives)))) {
             command.add("-XX:SharedArchiveFile=" + archive.in(Path.of(archives)));
-            // At its own address, the archive needs no changes, and all processes share its pages.
-            command.add("-XX:+UnlockDiagnosticVMOptions");
-            command.add("-XX:ArchiveRelocationMode=0");
+            command.addAll(JvmOptions.of("archive"));
         }
         return command;
     }

@@ -20,6 +20,7 @@ import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageClusterSpec.PullPolicy;
 import io.moorage.protocol.Hashes;
+import io.moorage.protocol.JvmOptions;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -208,9 +209,7 @@ final class PodTemplates {
         return (limit.isPresent() ? "" : "-XX:MaxRAM=" + bytes + " ")
                 + "-XX:MaxRAMPercentage=" + heapPercent
                 + " -XX:MaxDirectMemorySize=" + bytes / 100 * directPercent
-                + " -XX:+ExitOnOutOfMemoryError"
-                // Restarted pods have new addresses. Java reads the first property, gRPC the second one.
-                + " -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5";
+                + " " + String.join(" ", JvmOptions.of("pod"));
     }
 
     private static Optional<Quantity> memory(Map<String, Quantity> amounts) {
