@@ -475,5 +475,5 @@ groups:
           severity: warning
         annotations:
           runbook_url: https://repository.invalid/moorage/blob/main/docs/how-to/answer-alerts.md#moorageclusternotfound
-          summary: "Resources name a StorageCluster that does not exist in their namespace: {{ $value }}."
+          summary: Resources name a StorageCluster that does not exist in their namespace.
           description: These Volumes, Snapshots or StorageUsers cannot be used.

@@ -69,7 +69,7 @@ public enum FindingKind {
     SCRUB_OVERDUE(
             Severity.WARNING,
             "MoorageScrubOverdue",
-            "Raise scrub.bytes-per-second if a scrub is running. Otherwise bring back the stopped or locked replicas."),
+            "If a scrub is running, wait for it, or raise scrub.bytes-per-second. Otherwise bring back the stopped or locked replicas."),
     CLOCK_SKEW(Severity.WARNING, "MoorageClockSkew", "Synchronize the clocks of all machines."),
     UPDATE_STUCK(
             Severity.WARNING,
@@ -90,7 +90,7 @@ public enum FindingKind {
     REPLICATION_BEHIND(
             Severity.WARNING,
             "MoorageReplicationBehind",
-            "Check the link, and the Volume at the primary site. Fail over if that site is lost."),
+            "Check that the operator runs and nothing is paused. Then check the link and the primary site. Fail over if that site is lost."),
     JOB_KEEPS_FAILING(Severity.WARNING, "MoorageJobKeepsFailing", "Remove the cause. The job retries by itself."),
     MOVER_UNAVAILABLE(Severity.WARNING, "MoorageMoverDown", "Look at the mover's pod, and at its log."),
     OPERATOR_SILENT(Severity.WARNING, "MoorageClusterNotReconciled", "Look at the operator's pods, and at their logs."),

@@ -149,7 +149,8 @@ public final class ResourceSymptoms {
                 && hasHeld(conditions, ConditionSymptoms.REPLICATING, Duration.ZERO)
                 && ConditionSymptoms.isOlder(copy.checkpointTime(), MAX_CHECKPOINT_AGE, now)) {
             found.add(FindingKind.REPLICATION_BEHIND.of(
-                    resource, "the copy may lack all writes since " + copy.checkpointTime()));
+                    resource,
+                    "by the operator's last report, the copy may lack all writes since " + copy.checkpointTime()));
         }
     }
 

@@ -14,9 +14,11 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -96,6 +98,24 @@ class WebhookSenderTest {
             assertThat(received).isEmpty();
             assertThat(sendThrough(proxy, "127.0.0.1", "receiver.example")).isEmpty();
             assertThat(received).hasSize(1);
+        }
+    }
+
+    @Test
+    void repeatedAttemptsAskTheProxyForEachAllowedAddress() throws Exception {
+        ReceiverAddresses both =
+                new ReceiverAddresses(List.of(IpRange.parse("127.0.0.0/30").orElseThrow()), host ->
+                        new InetAddress[] {HERE, InetAddress.getByName("127.0.0.2")});
+        try (ServerSocket proxy = new ServerSocket(0, 1, HERE);
+                WebhookSender proxied = new WebhookSender(
+                        both, new ProxyRules(Map.of("HTTP_PROXY", "127.0.0.1:" + proxy.getLocalPort())))) {
+            Set<String> asked = new HashSet<>();
+            for (int attempt = 0; attempt < 64 && asked.size() < 2; attempt++) {
+                Future<List<String>> heads = answer(proxy, "502 -");
+                assertThat(send(proxied, "/hook")).contains("502");
+                asked.add(heads.get().get(0).split(":", 2)[0]);
+            }
+            assertThat(asked).containsOnly("CONNECT 127.0.0.1", "CONNECT 127.0.0.2");
         }
     }
 

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -150,7 +151,9 @@ public final class BoundedClient implements AutoCloseable {
     private static HttpRoute tunnel(HttpHost proxy, HttpHost target, Resolver resolver) throws HttpException {
         String address;
         try {
-            address = resolver.resolve(target.getHostName())[0].getHostAddress();
+            InetAddress[] allowed = resolver.resolve(target.getHostName());
+            // A tunnel has one address. If that is dead, a later attempt takes another.
+            address = allowed[ThreadLocalRandom.current().nextInt(allowed.length)].getHostAddress();
         } catch (UnknownHostException e) {
             throw new HttpException(e.getMessage(), e);
         }

@@ -109,7 +109,13 @@ public final class Scrubber implements AutoCloseable {
 
     /** See {@link ScrubInterval#isOverdue}. Returns false until a starting node has had the time to begin a scrub. */
     public synchronized boolean isOverdue() {
-        return System.nanoTime() - settledNanos > START_DELAY.toNanos() && interval.isOverdue(progress, clock.millis());
+        boolean isOverdue = System.nanoTime() - settledNanos > START_DELAY.toNanos()
+                && interval.isOverdue(progress, clock.millis());
+        if (isOverdue) {
+            // After the machine has slept, the thread would notice that up to an hour later.
+            notifyAll();
+        }
+        return isOverdue;
     }
 
     public Duration interval() {
