@@ -102,6 +102,7 @@ def parse_options() -> argparse.Namespace:
         add(option, type=variable, action="append", default=[], metavar="NAME=VALUE", help=f"environment of {whose}")
     add("--nodes", type=number(int, 3, 20), default=3, help="storage nodes of Moorage (default: %(default)s)")
     add("--by-process", action="store_true", help="also print the CPU time of each process")
+    add("--plot", type=Path, metavar="FILE", help="also draw the ratios of the last phase into this SVG file")
     add("--directory", type=Path, metavar="DIR", help="holds the data during the run (default: the temporary one)")
     add("--port-base", type=number(int, 1024, 32000), default=26000, help="100 for each store (default: %(default)s)")
     options = parser.parse_args()
@@ -112,6 +113,10 @@ def parse_options() -> argparse.Namespace:
         parser.error("--other, --other-env and --env need moorage or serve in --stores")
     if options.directory and not options.directory.is_dir():
         parser.error(f"--directory: '{options.directory}' is not a directory; create it first")
+    if options.plot and (options.plot.is_dir() or not os.access(options.plot.parent, os.W_OK)):
+        parser.error(f"--plot: '{options.plot}' cannot be written; name a file in a directory that exists")
+    if options.plot and len(options.stores) < 2 and not options.other:
+        parser.error("--plot draws ratios, and needs a second store in --stores, or --other")
     return options
 
 
@@ -178,7 +183,10 @@ def compare(options: argparse.Namespace, work: Path) -> int:
         run.results.failures.append(str(error))
     finally:
         stop(stores)
-    print(Report(plan, stores, run.results).markdown(options.by_process))
+    report = Report(plan, stores, run.results)
+    print(report.markdown(options.by_process))
+    if options.plot and not run.results.failures:
+        options.plot.write_text(report.plot(), encoding="utf-8")
     return 1 if run.results.failures else 0
 
 

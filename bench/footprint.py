@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures, by turns, how soon stores keep their first object, and what they need while idle.
+"""Measures, by turns, how soon stores keep their first object, how much they serve right after that, and what they need while idle.
 
 Prints a table in Markdown. Needs Linux and Python 3.10; docs/performance.md describes the method.
 """
@@ -7,6 +7,7 @@ Prints a table in Markdown. Needs Linux and Python 3.10; docs/performance.md des
 import argparse
 import configparser
 import contextlib
+import itertools
 import shutil
 import statistics
 import sys
@@ -18,12 +19,16 @@ from pathlib import Path
 from compare import CHECKOUT, launcher, names, number
 from comparison import BenchError
 from comparison.moorage import Moorage
-from comparison.rows import MIB
+from comparison.rows import MAX_SMALL_SET, MIB, ROWS, Operation
 from comparison.single import SINGLE_PEERS, Serve
-from comparison.store import PORTS_PER_STORE, Store
+from comparison.store import PORTS_PER_STORE, Store, find_program
+from comparison.turn import run_turn
 
-STORES = ("serve", "up-1", "up-3", "other-up-1", "other-up-3", *SINGLE_PEERS)
-COLUMNS = ("first start, s", "restart, s", "idle memory, MiB", "idle CPU, % of a core")
+STORES = ("serve", "up-1", "up-3", "other-serve", "other-up-1", "other-up-3", *SINGLE_PEERS)
+COLUMNS = ("first start, s", "restart, s", "idle memory, MiB", "idle CPU, % of a core", "first requests", "memory after them, MiB")
+FIRST_ROWS = [row for row in ROWS if row.name in ("put-4k", "get-4k", "key-put", "key-get")]
+# Requests of one row before the next row follows.
+BATCH = 2 * MAX_SMALL_SET
 
 
 class AdminCluster(Moorage):
@@ -36,11 +41,11 @@ class AdminCluster(Moorage):
 
 
 def create(name: str, directory: Path, port: int, options: argparse.Namespace) -> Store:
-    if name == "serve":
-        return Serve(directory, port, options.moorage, {})
+    program = options.other if name.startswith("other") else options.moorage
+    if name.endswith("serve"):
+        return Serve(directory, port, program, {})
     if name in SINGLE_PEERS:
         return SINGLE_PEERS[name](directory, port, options.tools)
-    program = options.other if name.startswith("other") else options.moorage
     return AdminCluster(directory, port, name, program, int(name[-1]), {})
 
 
@@ -48,6 +53,24 @@ def time_start(store: Store) -> float:
     began = time.monotonic()
     store.start()
     return time.monotonic() - began
+
+
+def count_first_requests(store: Store, options: argparse.Namespace) -> int:
+    """Sends equally many requests of each row, without the pauses in which a JVM could compile undisturbed."""
+    wrk, end, count = find_program("wrk", options.tools), time.monotonic() + options.load, 0
+    rows = [row for row in FIRST_ROWS if store.supports(row)]
+    for batch, row in enumerate(itertools.cycle(rows)):
+        keys = (f"{row.size}/{batch // len(rows):05}/{entry:05}" for entry in range(BATCH))
+        is_put = row.operation is Operation.PUT
+        requests = [store.put(row.api, key, row.size) if is_put else store.get(row.api, key) for key in keys]
+        left = end - time.monotonic()
+        if left < 0.1:
+            break
+        turn = run_turn(wrk, store, requests, row.clients, left, BATCH, 0 if is_put else row.size, settle=False)
+        if turn.failure:
+            raise BenchError(f"{store.name}, {row.name}: {turn.failure}")
+        count += turn.sent
+    return count
 
 
 def measure_idle(store: Store, options: argparse.Namespace) -> tuple[float, float]:
@@ -70,6 +93,9 @@ def measure(stores: dict[str, Store], options: argparse.Namespace) -> dict[tuple
             store.stop()
             figures[name, COLUMNS[1]].append(time_start(store))
             store.require_loopback()
+            if options.load:
+                figures[name, COLUMNS[4]].append(count_first_requests(store, options))
+                figures[name, COLUMNS[5]].append(store.resident_bytes() / MIB)
             if turn == 0 and name in options.idle_stores:
                 figures[name, COLUMNS[2]], figures[name, COLUMNS[3]] = ([it] for it in measure_idle(store, options))
             store.stop()
@@ -91,14 +117,15 @@ def main() -> int:
     add("--stores", type=names(STORES), default="serve,minio-1,weed-mini", help=f"of {', '.join(STORES)}")
     add("--idle-stores", type=names(STORES), default=STORES, help="those whose idle state is measured (default: all)")
     add("--turns", type=number(int, 1, 100), default=3, help="(default: %(default)s)")
+    add("--load", type=number(float, 0, 3600), default=0, help="seconds of small requests by wrk after each restart")
     add("--settle", type=number(float, 0, 3600), default=60, help="seconds before idling (default: %(default)s)")
     add("--idle", type=number(float, 1, 3600), default=60, help="seconds of idling (default: %(default)s)")
     add("--moorage", type=launcher, default=str(CHECKOUT), metavar="PATH", help="installation (default: this checkout)")
-    add("--other", type=launcher, metavar="PATH", help="a second installation, for other-up-*")
-    add("--port-base", type=number(int, 1024, 32000), default=26000, help="first of 700 ports (default: %(default)s)")
+    add("--other", type=launcher, metavar="PATH", help="a second installation, for other-*")
+    add("--port-base", type=number(int, 1024, 32000), default=26000, help="first of 800 ports (default: %(default)s)")
     options = parser.parse_args()
     if not options.other and any(name.startswith("other") for name in options.stores):
-        parser.error("other-up-1 and other-up-3 need --other")
+        parser.error("the stores other-* need --other")
     with tempfile.TemporaryDirectory(prefix="moorage-footprint-") as work, contextlib.ExitStack() as running:
         stores: dict[str, Store] = {}
         try:

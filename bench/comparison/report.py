@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator
 from operator import attrgetter
 from statistics import median
 
+from .plot import draw
 from .rows import MIB, Row, size_text
 from .schedule import Plan, Results
 from .store import Store
@@ -46,6 +47,16 @@ class Report:
         if self._results.failures:
             parts += ["**The run has failed:**", "\n".join(f"- {failure}" for failure in self._results.failures)]
         return "\n\n".join(parts)
+
+    def plot(self) -> str:
+        """Returns the ratios of rates in the last phase, as SVG."""
+        first, *others = (store.name for store in self._stores)
+        ratios = {}
+        for _, (title, phase), (ours, *theirs) in self._lines():
+            if phase == self._plan.phases[-1]:
+                rounds = {name: _ratios(ours, turns, RATE) for name, turns in zip(others, theirs, strict=True)}
+                ratios[title] = {name: median(rates) for name, rates in rounds.items() if rates}
+        return draw(first, ratios)
 
     def _descriptions(self) -> Iterator[list[str]]:
         for store, start in self._results.starts.items():

@@ -46,11 +46,11 @@ class Turn:
 
 
 def run_turn(
-    wrk: str, store: Store, requests: list[Request], clients: int, seconds: float, limit: int, answer_bytes: int
+    wrk: str, store: Store, requests: list[Request], clients: int, seconds: float, limit: int, answer_bytes: int, *, settle: bool = True
 ) -> Turn:
     """Sends the requests in a cycle until the time is over or `limit` are sent, and waits for all answers.
 
-    An answer with fewer than `answer_bytes` is a failure.
+    An answer with fewer than `answer_bytes` is a failure. With `settle`, the turn also waits for the store and the disk to be idle.
     """
     file = store.directory / "requests"
     file.write_bytes("\0".join(request.text() for request in requests).encode())
@@ -60,9 +60,9 @@ def run_turn(
     traffic_before = store.cache_traffic()
     before = store.cpu_seconds()
     summary = _run_wrk(command)
-    after = _await_idle(store)
+    after = _await_idle(store) if settle else store.cpu_seconds()
     hits, misses = (now - then for now, then in zip(store.cache_traffic(), traffic_before, strict=True))
-    if requests[0].method != "GET":
+    if settle and requests[0].method != "GET":
         # Unsynced writes would reach the disk in another store's turn.
         os.sync()
 
