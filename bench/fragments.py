@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Overwrites scattered blocks of a new file on a mount, and prints how long the writer waits. docs/performance.md has results.
+"""Overwrites scattered blocks of a new file on a mount, and prints how long the writer waits.
 
+docs/development/design/mounts.md has results for a file of 1 GiB.
 Each write adds two extents, so the file reaches its limit after 32,768 of them unless it is compacted.
 """
 

@@ -2,7 +2,23 @@
 """Measures what the work of a store costs at two sizes, and prints a table in Markdown. Start it with bench/size.sh.
 
 Each file has one extent, which takes 8 KiB on each node. So the defaults need 24 GB for `serve` and 72 GB for the cluster, and some hours.
-Needs Linux and Python 3.11; docs/performance.md describes the method.
+Needs Linux and Python 3.11; docs/development/design/extents.md and docs/performance.md have the results of these runs:
+
+  bench/size.sh --stores serve
+  bench/size.sh --stores serve --steps fill --rm-by-turns
+  bench/size.sh --stores cluster --extents 150000 1500000 --steps fill fsck read backup heal --fsck-by-turns --rm-by-turns
+  bench/size.sh --stores cluster --extents 100000 1500000 --steps fill read backup thin delete
+
+CPU time is that of the servers without their compilers. The idle node is in the middle of its audit. Contents are read from a sample
+of 100,000 files. By turns, `rm -r` deletes equally many files from both stores. The p99 is that of 100 small puts a second into
+another volume.
+
+Each start follows directly on writes, with a cold page cache, and its compactions are not counted. Its cost depends on the Raft log,
+which takes about 130 reads for each MiB. After a clean stop, each replica in a cluster has up to 32 MiB of log, whatever it stores.
+
+Freeing is timed twice: after deleting every second file and a kill, and after deleting the rest. The grace counts from the end of the
+deletion. Scattered files wait for the file system, in which a node punches eight holes at a time; each took 1.7 ms in these runs.
+The more files a node has to free in its eight minutes, the higher is the p99.
 """
 
 import argparse

@@ -14,8 +14,8 @@
 #   E2E_TROUBLES       false: leave out e2e/troubles.sh, which needs promtool; true
 #   E2E_NEXT_IMAGE     image for the rolling update; by default only configuration and resources change
 #   E2E_TREE           directory to store; docs, charts and sources of this checkout
-#   E2E_BULK_MIB       MiB of random data to store beside the tree; 192 (docs/performance.md: 1024)
-#   E2E_VOLUMES        volumes to create at once; 50 (docs/performance.md: 500)
+#   E2E_BULK_MIB       MiB of random data to store beside the tree; 192 (docs/development/design/operator.md: 1024)
+#   E2E_VOLUMES        volumes to create at once; 50 (docs/development/design/operator.md: 500)
 set -euo pipefail
 home=$(cd "$(dirname "$0")/.." && pwd)
 # shellcheck source=deploy/e2e/common.sh

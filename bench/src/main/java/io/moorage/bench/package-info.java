@@ -1,5 +1,6 @@
 /**
- * Load generators and benchmarks, which the scripts in {@code bench/} start. docs/performance.md has their results.
+ * Load generators and benchmarks, which the scripts in {@code bench/} start. docs/performance.md and the design pages
+ * have their results.
  *
  * <ul>
  *   <li>{@link io.moorage.bench.S3Load}: many large uploads at once

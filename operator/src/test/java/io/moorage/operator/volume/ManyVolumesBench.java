@@ -28,7 +28,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Measures memory and time of the operator with many Volumes. Not a test: run it by hand as docs/performance.md says.
+ * Measures memory and time of the operator with many Volumes. Not a test: run it by hand with
+ * {@code ./mvnw -pl operator -am test -Dtest=ManyVolumesBench -Dsurefire.failIfNoSpecifiedTests=false -Dtest.jvm.options=-Xmx256m}.
  * The result includes the mock API server, which runs in the same process.
  */
 class ManyVolumesBench {
