@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.SplittableRandom;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,10 +41,11 @@ public final class SpareSpace {
         }
         // Zeros would take no space on a file system that compresses.
         byte[] chunk = new byte[CHUNK_BYTES];
+        SplittableRandom random = new SplittableRandom();
         try (RandomAccessFile out = new RandomAccessFile(file.toFile(), "rw")) {
             out.seek(out.length());
             while (out.length() < BYTES) {
-                ThreadLocalRandom.current().nextBytes(chunk);
+                random.nextBytes(chunk);
                 out.write(chunk);
             }
         }
