@@ -12,7 +12,9 @@ home=$(cd "$(dirname "$0")/../.." && pwd)
 taint=karpenter.sh/disrupted:NoSchedule
 untaint() { # returns the exit code of the previous command, for finish
   local code=$? machine
-  for machine in $(kubectl get nodes --selector "$machines" --output name); do kubectl taint "$machine" "$taint-" >/dev/null 2>&1 || true; done
+  for machine in $(kubectl get nodes --selector "$machines" --output 'jsonpath={.items[*].metadata.name}'); do
+    kubectl taint node "$machine" "$taint-" >/dev/null 2>&1 || true
+  done
   return "$code"
 }
 trap 'untaint && :; finish' EXIT
@@ -77,4 +79,6 @@ kill_pods main-node-3
 k scale storagecluster/main --replicas 3 >/dev/null
 recovered
 verify
+untaint
+equal "machines that keep the taint" "$(kubectl get nodes --selector "$machines" --output 'jsonpath={.items[*].spec.taints}' | grep -cF "${taint%:*}" || true)" 0
 summary
