@@ -283,7 +283,7 @@ class ApplierOnKubernetesTest {
         settle();
         assertThat(nodes().getSpec().getTemplate().getSpec().getTolerations()).isEmpty();
         Role role = client.resource(ApiServerResources.role(cluster, List.of())).get();
-        assertThat(role.getRules()).hasSize(3);
+        assertThat(role.getRules()).hasSize(4);
     }
 
     @Test
