@@ -4,6 +4,7 @@ import static io.moorage.it.RestClient.assertStatus;
 import static io.moorage.it.RestClient.json;
 import static io.moorage.it.RestClient.text;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -15,6 +16,7 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -190,8 +192,9 @@ class DeclaredRequestsTest {
             varyParameters(request);
             varyHeaders(request);
             varyBody(request);
-            if (!state().equals(before)) {
-                dropped.add(request + " has changed something");
+            List<Object> after = state();
+            if (!after.equals(before)) {
+                dropped.add(request + " has changed " + before + " to " + after);
             }
             HttpResponse<byte[]> answer = request.plus("_=1&nocache&t=2&x-trace=a&x-trace=b")
                     .send("X-Trace", "a", "Content-Encoding", "identity", "X-Consistency", "strong");
@@ -256,6 +259,13 @@ class DeclaredRequestsTest {
         }
     }
 
+    /** An answer of 503, as during an election, says nothing about the state. */
+    private static HttpResponse<byte[]> read(String path) {
+        return await().atMost(Duration.ofMinutes(2))
+                .pollDelay(Duration.ZERO)
+                .until(() -> rest.send("GET", path, null), answer -> answer.statusCode() != 503);
+    }
+
     /** Returns all that the examples can change. */
     private static List<Object> state() throws Exception {
         List<Object> state = new ArrayList<>();
@@ -266,9 +276,9 @@ class DeclaredRequestsTest {
                 "/storage/notification-targets",
                 "/storage/users",
                 "/storage/config")) {
-            state.add(text(rest.send("GET", path, null)));
+            state.add(text(read(path)));
         }
-        state.add(json(rest.send("GET", "/changes/v/webhooks", null)).findValuesAsText("name"));
+        state.add(json(read("/changes/v/webhooks")).findValuesAsText("name"));
         Stream.of(Volume.class, StorageCluster.class)
                 .forEach(kind -> cluster.admin
                         .resources(kind)
