@@ -134,6 +134,10 @@ class FullDiskTest {
         }
         put(volume, "large-3", content(5_000_003), CallOptions.DEFAULT);
 
+        // Ratis leaves this file empty if the term changes while the disk is full.
+        Files.write(
+                cluster.directory(follower).resolve("raft/" + volume.volume().group() + "/current/raft-meta"),
+                new byte[0]);
         empty(follower);
         assertCompleteWithoutPeers(follower, 200);
     }

@@ -65,13 +65,13 @@ public final class StoppedReplicas {
     }
 
     /** @param sinceNanos when the replica stopped or last failed to open, by System.nanoTime() */
-    private record Stopped(Cause cause, String reason, int attempts, long sinceNanos) {
+    private record Stopped(Cause cause, String reason, int attempts, long sinceNanos, Optional<LastVote> vote) {
         private static Stopped now(Cause cause, String reason) {
-            return new Stopped(cause, reason, 0, System.nanoTime());
+            return new Stopped(cause, reason, 0, System.nanoTime(), Optional.empty());
         }
 
         private Stopped afterFailedAttempt(String newReason) {
-            return new Stopped(cause, newReason, attempts + 1, System.nanoTime());
+            return new Stopped(cause, newReason, attempts + 1, System.nanoTime(), vote);
         }
 
         private boolean isDue() {
@@ -153,8 +153,17 @@ public final class StoppedReplicas {
     private synchronized void stop(UUID group, String reason, Cause cause) throws IOException {
         if (groups.contains(group)) {
             LOG.error("group {}: stopping this node's replica: {}", group, reason);
-            stopped.put(group, Stopped.now(cause, reason));
+            stopped.put(group, new Stopped(cause, reason, 0, System.nanoTime(), lastVote(group)));
             groups.stop(group);
+        }
+    }
+
+    private Optional<LastVote> lastVote(UUID group) {
+        try {
+            return Optional.of(new LastVote(groups.division(group).getRaftStorage()));
+        } catch (CallException | IllegalStateException e) {
+            // The replica has not opened its log, and must still be stopped.
+            return Optional.empty();
         }
     }
 
@@ -268,6 +277,9 @@ public final class StoppedReplicas {
             }
             try {
                 // The full disk may have cut off a write.
+                if (replica.vote.isPresent()) {
+                    replica.vote.get().restore();
+                }
                 Optional<LogInspection.Problem> problem = inspection.inspect(group);
                 if (problem.isPresent()) {
                     throw new IOException(problem.get().reason());
