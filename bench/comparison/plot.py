@@ -3,7 +3,7 @@
 import math
 from html import escape
 
-WIDTH, LEFT, RIGHT, LINE = 760, 250, 30, 22
+WIDTH, LEFT, RIGHT, LINE = 800, 290, 30, 22
 LEGEND_COLUMNS = 4
 # The palette of Okabe and Ito, which people with colour blindness can tell apart. The shapes differ too.
 COLOURS = ("#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9", "#000")
