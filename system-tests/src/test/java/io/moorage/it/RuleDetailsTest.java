@@ -25,6 +25,7 @@ import io.moorage.protocol.FileModes;
 import io.moorage.protocol.TreePaths;
 import io.moorage.protocol.v1.EncryptionRule;
 import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.ReadLogResponse;
 import io.moorage.protocol.v1.RenewSessionCall;
 import io.moorage.testkit.TestControlPlane;
 import java.net.http.HttpResponse;
@@ -113,6 +114,18 @@ class RuleDetailsTest {
         return s3.headObject(head -> head.bucket(volume).key(key)).serverSideEncryptionAsString();
     }
 
+    /** A page may be empty, because other tests write to the same group. */
+    private String wholeLog() {
+        var kv = S3Fixture.client().kv(store(volume).volume());
+        ReadLogResponse page = kv.log(0, 1000, CALL);
+        StringBuilder text = new StringBuilder(page.toByteString().toString(ISO_8859_1));
+        while (page.getMore()) {
+            page = kv.log(page.getNextVersion(), 1000, CALL);
+            text.append(page.toByteString().toString(ISO_8859_1));
+        }
+        return text.toString();
+    }
+
     @Test
     void aServerThatHasNotHeardOfADefaultEncryptionStoresNothingPlain() throws Exception {
         create("detail-outdated");
@@ -121,13 +134,7 @@ class RuleDetailsTest {
         assertStatus(admin.put(path("/files/short"), "never-in-a-log".getBytes(UTF_8)), 201);
         assertThat(encryptedExtents("short")).containsExactly(true);
         assertProblem(admin.put("/kv/" + volume + "/key", "never-in-a-log".getBytes(UTF_8)), 400, "invalid-argument");
-        assertThat(S3Fixture.client()
-                        .kv(store(volume).volume())
-                        .log(0, 1000, CALL)
-                        .toByteString()
-                        .toString(ISO_8859_1))
-                .contains("short")
-                .doesNotContain("never-in-a-log");
+        assertThat(wholeLog()).contains("short").doesNotContain("never-in-a-log");
 
         encryptByDefault(false);
         S3Fixture.client().contentWriter().forgetSettings(volume);
