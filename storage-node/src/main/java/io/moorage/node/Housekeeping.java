@@ -152,13 +152,16 @@ final class Housekeeping implements AutoCloseable {
         for (UUID group : raft.groups()) {
             stopIfNeeded(group);
         }
-        boolean isAlone = config.network().isInProcess();
-        if (isAlone ? space.hasRoomToOpen() : space.hasRoomForLogs()) {
+        if (hasRoomToReopen()) {
             raft.stopped().reopen();
         }
-        if (isAlone) {
+        if (config.network().isInProcess()) {
             space.adjustSpareSpace();
         }
+    }
+
+    private boolean hasRoomToReopen() throws IOException {
+        return config.network().isInProcess() ? space.hasRoomToOpen() : space.hasRoomForLogs();
     }
 
     private void stopIfNeeded(UUID group) throws IOException {
@@ -192,6 +195,8 @@ final class Housekeeping implements AutoCloseable {
                             "only " + space.freeBytes()
                                     + " bytes are free, too few to write its log: delete other files "
                                     + "from the disk, or give the node a larger one");
+        } else if (raft.stopped().hasEmptyTermFile(group) && hasRoomToReopen()) {
+            raft.stopped().stopForSpace(group, "its term could not be written; it opens again by itself");
         }
     }
 

@@ -135,11 +135,21 @@ class FullDiskTest {
         put(volume, "large-3", content(5_000_003), CallOptions.DEFAULT);
 
         // Ratis leaves this file empty if the term changes while the disk is full.
-        Files.write(
-                cluster.directory(follower).resolve("raft/" + volume.volume().group() + "/current/raft-meta"),
-                new byte[0]);
+        Files.write(termFile(follower), new byte[0]);
         empty(follower);
         assertCompleteWithoutPeers(follower, 200);
+    }
+
+    @Test
+    void aTermIsWrittenAgainIfTheDiskWasFullOnlyForAMoment() throws Exception {
+        start("32MiB");
+        Path file = Files.write(termFile((leader + 1) % 3), new byte[0]);
+        await().atMost(LIMIT).untilAsserted(() -> assertThat(file).content().containsPattern("term=[1-9]"));
+        await().atMost(LIMIT).until(() -> replica((leader + 1) % 3).getState() == ReplicaState.REPLICA_STATE_READY);
+    }
+
+    private Path termFile(int node) {
+        return cluster.directory(node).resolve("raft/" + volume.volume().group() + "/current/raft-meta");
     }
 
     @Test

@@ -25,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -158,9 +159,17 @@ public final class StoppedReplicas {
         }
     }
 
+    /** Whether a running replica has no term on its disk. {@link #stopForSpace} and {@link #reopen} write it again. */
+    public boolean hasEmptyTermFile(UUID group) throws IOException {
+        Optional<LastVote> vote = lastVote(group);
+        return vote.isPresent() && vote.get().isFileEmpty();
+    }
+
     private Optional<LastVote> lastVote(UUID group) {
         try {
-            return Optional.of(new LastVote(groups.division(group).getRaftStorage()));
+            RaftServer.Division division = groups.division(group);
+            return Optional.of(
+                    new LastVote(division.getRaftStorage(), division.getInfo()::getCurrentTerm, groups.nodeId()));
         } catch (CallException | IllegalStateException e) {
             // The replica has not opened its log, and must still be stopped.
             return Optional.empty();
