@@ -160,6 +160,8 @@ public final class StorageNode implements AutoCloseable {
                     tls == null ? null : serverContext(tls));
             ServerServiceDefinition store = new StoreServiceImpl(raft, space, calls, handlers).bindService();
             bulk.add(ServerInterceptors.intercept(store, authorization));
+            ServerServiceDefinition replicas = new ReplicaServiceImpl(raft, checkpoints, reads).bindService();
+            bulk.add(ServerInterceptors.intercept(replicas, authorization));
             boolean isInProcess = config.network().isInProcess();
             String inProcessAddress = InProcess.HOST + ":" + config.network().servicePort();
             ServerBuilder<?> builder = isInProcess
@@ -176,7 +178,7 @@ public final class StorageNode implements AutoCloseable {
                     .addService(isInProcess ? store : BulkServer.offer(store))
                     .addService(isInProcess ? extents : BulkServer.offer(extents))
                     .addService(nodeService)
-                    .addService(new ReplicaServiceImpl(raft, checkpoints, reads))
+                    .addService(isInProcess ? replicas : BulkServer.offer(replicas))
                     .build()
                     .start();
             part(server::shutdownNow);

@@ -4,12 +4,13 @@ import io.grpc.MethodDescriptor;
 import io.moorage.protocol.v1.ExtentServiceGrpc;
 import io.moorage.protocol.v1.ReadExtentsRequest;
 import io.moorage.protocol.v1.ReadExtentsResponse;
+import io.moorage.protocol.v1.ReplicaServiceGrpc;
 import io.moorage.protocol.v1.StoreServiceGrpc;
 import io.moorage.protocol.v1.WriteExtentRequest;
 import io.moorage.protocol.v1.WriteExtentResponse;
 import org.jspecify.annotations.NullMarked;
 
-/** The methods that may use a bulk connection: these two of ExtentService, and StoreService.Converse. Over HTTP/2 they are the same as those of the generated stubs. */
+/** The methods that may use a bulk connection: these two of ExtentService, StoreService.Converse and ReplicaService.CurrentTerm. Over HTTP/2 they are the same as those of the generated stubs. */
 @NullMarked
 public final class BulkMethods {
 
@@ -36,6 +37,7 @@ public final class BulkMethods {
         String name = method.getFullMethodName();
         return name.equals(READ.getFullMethodName())
                 || name.equals(WRITE.getFullMethodName())
+                || name.equals(ReplicaServiceGrpc.getCurrentTermMethod().getFullMethodName())
                 || isConversation(method);
     }
 

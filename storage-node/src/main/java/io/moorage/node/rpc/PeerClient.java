@@ -41,7 +41,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Calls other storage nodes. Addresses are host:port of their gRPC services. There is one channel per address, closed after two
- * idle minutes and reopened by the next call. Thread-safe.
+ * idle minutes and reopened by the next call. Bulk connections stay open while the peer runs. Thread-safe.
  */
 public final class PeerClient implements AutoCloseable {
     private static final int MAX_MESSAGE_BYTES = 8 << 20;
@@ -54,6 +54,9 @@ public final class PeerClient implements AutoCloseable {
     private final ChannelCredentials credentials;
     private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final Map<String, BulkChannel> bulk = new ConcurrentHashMap<>();
+    /** Each strong read waits for a term, which costs less on a bulk connection. These carry no extents, which would delay it. */
+    private final Map<String, BulkChannel> terms = new ConcurrentHashMap<>();
+
     private final TlsIdentity identity;
     private final Map<String, AtomicInteger> pendingTermRequests = new ConcurrentHashMap<>();
 
@@ -70,10 +73,11 @@ public final class PeerClient implements AutoCloseable {
 
     /** The connection for extents, so that no call of {@link #channel} waits behind them. */
     public BulkChannel bulk(String address) {
-        return bulk.computeIfAbsent(
-                address,
-                target -> new BulkChannel(
-                        builder(target).disableRetry().directExecutor().build(), identity));
+        return bulk.computeIfAbsent(address, this::newBulkChannel);
+    }
+
+    private BulkChannel newBulkChannel(String address) {
+        return new BulkChannel(builder(address).disableRetry().directExecutor().build(), identity);
     }
 
     private ManagedChannelBuilder<?> builder(String target) {
@@ -91,6 +95,7 @@ public final class PeerClient implements AutoCloseable {
     public void reconnect() {
         channels.values().forEach(NodeConnections::reconnect);
         bulk.values().forEach(BulkChannel::reconnect);
+        terms.values().forEach(BulkChannel::reconnect);
     }
 
     /** Asks nodes in parallel for their status; leaves out those that do not answer within {@value #DESCRIBE_TIMEOUT_SECONDS} s. */
@@ -157,13 +162,16 @@ public final class PeerClient implements AutoCloseable {
             return answer;
         }
         pending.incrementAndGet();
+        BulkChannel preferred = terms.computeIfAbsent(address, this::newBulkChannel);
+        // A new leader need not wait for a connection, because its election has opened the other one.
+        ListenableFuture<CurrentTermResponse> call = ReplicaServiceGrpc.newFutureStub(
+                        preferred.isConnected() ? preferred : channel(address))
+                .currentTerm(CurrentTermRequest.newBuilder().setGroupId(groupId).build());
+        // Bulk connections take no calls with deadlines.
+        answer.completeOnTimeout(Optional.empty(), TERM_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .thenRun(() -> call.cancel(true));
         Futures.addCallback(
-                ReplicaServiceGrpc.newFutureStub(channel(address))
-                        .withDeadlineAfter(TERM_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                        .withExecutor(MoreExecutors.directExecutor())
-                        .currentTerm(CurrentTermRequest.newBuilder()
-                                .setGroupId(groupId)
-                                .build()),
+                call,
                 new FutureCallback<CurrentTermResponse>() {
                     @Override
                     public void onSuccess(CurrentTermResponse response) {
@@ -233,5 +241,6 @@ public final class PeerClient implements AutoCloseable {
     public void close() {
         channels.values().forEach(ManagedChannel::shutdownNow);
         bulk.values().forEach(BulkChannel::close);
+        terms.values().forEach(BulkChannel::close);
     }
 }
