@@ -82,6 +82,10 @@ final class RestRoutes {
         AuthorizedVolumes volumes = new AuthorizedVolumes(access);
         RunningChecks checks = new RunningChecks(access, InstantSource.system());
         List<Route> routes = new ArrayList<>();
+        // Javalin tries the routes of a method in this order, so the most frequent requests come first.
+        routes.addAll(keys(volumes, watchers));
+        routes.addAll(mounts(volumes, watchers));
+        routes.addAll(files(volumes, new ChecksApi(volumes, checks), name -> storesOwners(access, settings, name)));
         routes.addAll(administration(
                 survey,
                 server,
@@ -92,10 +96,9 @@ final class RestRoutes {
         routes.add(get("/storage/busiest", VIEWER, busiest::list));
         routes.add(get("/storage/traffic", VIEWER, exchange -> exchange.json(200, traffic.overview())));
         routes.addAll(resources(resources));
-        routes.addAll(files(volumes, new ChecksApi(volumes, checks), name -> storesOwners(access, settings, name)));
-        routes.addAll(mounts(volumes, watchers));
+
         routes.addAll(history(volumes));
-        routes.addAll(keys(volumes, watchers));
+
         routes.addAll(raft(new RaftApi(volumes, watchers, config.keys().defaultVolume())));
         routes.addAll(feeds(volumes, watchers, config.webhooks().allow()));
         return routes;
