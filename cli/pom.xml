@@ -155,6 +155,28 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>unsigned-jars</id>
+            <phase>package</phase>
+            <goals>
+              <goal>java</goal>
+            </goals>
+            <configuration>
+              <mainClass>io.moorage.cli.process.UnsignedJars</mainClass>
+              <!-- Java demands a signature only of a provider of ciphers, and Moorage does not use Bouncy Castle as one. -->
+              <arguments>
+                <argument>${project.build.directory}/moorage/lib/bcprov-jdk18on-${bouncycastle.version}.jar</argument>
+                <argument>${project.build.directory}/moorage/lib/bcpkix-jdk18on-${bouncycastle.version}.jar</argument>
+                <argument>${project.build.directory}/moorage/lib/bcutil-jdk18on-${bouncycastle.version}.jar</argument>
+              </arguments>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 </project>

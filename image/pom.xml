@@ -256,7 +256,6 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.5.1</version>
         <executions>
           <execution>
             <!-- Writes the directories libraries, modules and files. The first image needs them in the phase prepare-package. -->

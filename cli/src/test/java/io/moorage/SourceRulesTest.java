@@ -99,7 +99,7 @@ class SourceRulesTest {
                 .as(
                         "read YAML with Documents; the local Kubernetes cannot import it, and parses only its own files itself")
                 .contains("Documents")
-                .isSubsetOf("Documents", "Bootstrap", "Kubeconfig", "ResourceCatalog");
+                .isSubsetOf("Documents", "Bootstrap", "Kubeconfig");
     }
 
     @Test

@@ -86,7 +86,7 @@ public final class Distribution {
                     NativeLibraries.repack(zip, forModules.resolve(name), List.of());
                 }
                 written.add(forModules.resolve(name));
-            } else if (NativeLibraries.copy(jar, forLibraries.resolve(name), platforms)) {
+            } else if (NativeLibraries.copy(built(name), forLibraries.resolve(name), platforms)) {
                 written.add(forLibraries.resolve(name));
                 libraries.add(Library.read(jar));
             }
@@ -97,8 +97,13 @@ public final class Distribution {
         return written;
     }
 
+    /** Returns a jar as the command of the checkout has it. The build has removed the signatures of some. */
+    private Path built(String name) {
+        return checkout.resolve("cli/target/moorage/lib").resolve(name);
+    }
+
     private List<Path> classPath() throws IOException {
-        Path command = checkout.resolve("cli/target/moorage/lib/" + OWN_PREFIX + "cli-" + version + ".jar");
+        Path command = built(OWN_PREFIX + "cli-" + version + ".jar");
         Path list = checkout.resolve("cli/target/class-path");
         if (!Files.exists(command) || !Files.exists(list)) {
             throw new IOException("version " + version + " is not built in " + checkout + "; run ./mvnw package there");

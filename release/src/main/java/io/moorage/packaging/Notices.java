@@ -36,7 +36,8 @@ final class Notices {
             The notices of the libraries follow this list, and the texts of the other licences are at the end.
 
             The source code of each library is on Maven Central, under these coordinates with the classifier "sources".
-            Native libraries for other platforms were removed from the jars that had them. The libraries are otherwise unchanged.
+            Native libraries for other platforms were removed from the jars that had them, and signatures from the jars of Bouncy Castle.
+            The libraries are otherwise unchanged.
 
             """;
 

@@ -97,6 +97,10 @@ class DistributionTest {
     }
 
     private Distribution distribution(Platform... platforms) throws IOException {
+        for (String entry : classPath) {
+            Path jar = Path.of(entry);
+            Files.write(root.resolve("cli/target/moorage/lib").resolve(jar.getFileName()), Files.readAllBytes(jar));
+        }
         Files.writeString(root.resolve("cli/target/class-path"), String.join(File.pathSeparator, classPath));
         return new Distribution(root, "1.0.0", List.of(platforms));
     }

@@ -4,12 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
-import io.fabric8.kubernetes.api.model.HasMetadata;
-import io.moorage.crds.Moorage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
@@ -29,9 +26,6 @@ public final class ResourceCatalog {
     private static final String RESOURCES = "/io/moorage/localkubernetes/";
     private static final String OBJECT_META = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 
-    private static final String SCHEMA_START = "\n    schema:\n";
-    private static final String SCHEMA_END = "\n    served:";
-
     private final ObjectNode components;
     private final Map<String, ResourceType> types = new LinkedHashMap<>();
     private final List<ObjectNode> definitions = new ArrayList<>();
@@ -41,40 +35,16 @@ public final class ResourceCatalog {
     }
 
     public static ResourceCatalog load() {
-        ResourceCatalog catalog =
-                new ResourceCatalog((ObjectNode) read(RESOURCES + "kubernetes-schemas.json", new ObjectMapper()));
-        YAMLMapper yaml = new YAMLMapper();
-        read(RESOURCES + "kinds.yaml", yaml).forEach(catalog::addBuiltIn);
-        Moorage.resources()
-                .forEach(type -> catalog.addCustom(
-                        readDefinition(Moorage.DEFINITIONS + HasMetadata.getFullResourceName(type) + ".yaml", yaml)));
+        ObjectMapper json = new ObjectMapper();
+        ResourceCatalog catalog = new ResourceCatalog((ObjectNode) read(RESOURCES + "kubernetes-schemas.json", json));
+        read(RESOURCES + "kinds.yaml", new YAMLMapper()).forEach(catalog::addBuiltIn);
+        PackedDefinitions.read(json).forEach(catalog::addCustom);
         return catalog;
     }
 
-    private static JsonNode read(String name, ObjectMapper mapper) {
+    static JsonNode read(String name, ObjectMapper mapper) {
         try (InputStream in = ResourceCatalog.class.getResourceAsStream(name)) {
             return mapper.readTree(in);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    /** The versions of a resource have the same schema. Parsing it only once saves a tenth of the start of {@code moorage serve}. */
-    private static ObjectNode readDefinition(String name, YAMLMapper yaml) {
-        try (InputStream in = ResourceCatalog.class.getResourceAsStream(name)) {
-            String text = new String(in.readAllBytes(), StandardCharsets.UTF_8);
-            int start = text.indexOf(SCHEMA_START);
-            int end = text.indexOf(SCHEMA_END, start);
-            int second = text.indexOf(SCHEMA_START, end);
-            boolean isRepeated =
-                    start >= 0 && end > 0 && text.regionMatches(start, text, second, end - start + SCHEMA_END.length());
-            ObjectNode definition = (ObjectNode)
-                    yaml.readTree(isRepeated ? text.substring(0, second) + text.substring(second + end - start) : text);
-            if (isRepeated) {
-                ((ObjectNode) definition.at("/spec/versions/1"))
-                        .set("schema", definition.at("/spec/versions/0/schema"));
-            }
-            return definition;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
