@@ -19,7 +19,8 @@ from pathlib import Path
 from compare import CHECKOUT, launcher, names, number
 from comparison import BenchError
 from comparison.moorage import Moorage
-from comparison.rows import MAX_SMALL_SET, MIB, ROWS, Operation
+from comparison.request import Request
+from comparison.rows import MAX_SMALL_SET, MIB, ROWS, Operation, Row
 from comparison.single import SINGLE_PEERS, Serve
 from comparison.store import PORTS_PER_STORE, Store, find_program
 from comparison.turn import run_turn
@@ -28,7 +29,7 @@ STORES = ("serve", "up-1", "up-3", "other-serve", "other-up-1", "other-up-3", *S
 COLUMNS = ("first start, s", "restart, s", "idle memory, MiB", "idle CPU, % of a core", "first requests", "memory after them, MiB")
 FIRST_ROWS = [row for row in ROWS if row.name in ("put-4k", "get-4k", "key-put", "key-get")]
 # Requests of one row before the next row follows.
-BATCH = 2 * MAX_SMALL_SET
+BATCH = 4 * MAX_SMALL_SET
 
 
 class AdminCluster(Moorage):
@@ -55,14 +56,20 @@ def time_start(store: Store) -> float:
     return time.monotonic() - began
 
 
-def count_first_requests(store: Store, options: argparse.Namespace) -> int:
-    """Sends equally many requests of each row, without the pauses in which a JVM could compile undisturbed."""
-    wrk, end, count = find_program("wrk", options.tools), time.monotonic() + options.load, 0
-    rows = [row for row in FIRST_ROWS if store.supports(row)]
-    for batch, row in enumerate(itertools.cycle(rows)):
-        keys = (f"{row.size}/{batch // len(rows):05}/{entry:05}" for entry in range(BATCH))
+def prepare_load(store: Store) -> dict[Row, list[Request]]:
+    """Signs the requests beforehand, because a JVM would compile undisturbed in each pause of the load."""
+    load = {}
+    for row in filter(store.supports, FIRST_ROWS):
+        keys = (f"{row.size}/{entry:05}" for entry in range(BATCH))
         is_put = row.operation is Operation.PUT
-        requests = [store.put(row.api, key, row.size) if is_put else store.get(row.api, key) for key in keys]
+        load[row] = [store.put(row.api, key, row.size) if is_put else store.get(row.api, key) for key in keys]
+    return load
+
+
+def count_first_requests(store: Store, load: dict[Row, list[Request]], options: argparse.Namespace) -> int:
+    wrk, end, count = find_program("wrk", options.tools), time.monotonic() + options.load, 0
+    for row, requests in itertools.cycle(load.items()):
+        is_put = row.operation is Operation.PUT
         left = end - time.monotonic()
         if left < 0.1:
             break
@@ -91,10 +98,11 @@ def measure(stores: dict[str, Store], options: argparse.Namespace) -> dict[tuple
                 store.require_free_ports()
             figures[name, COLUMNS[0]].append(time_start(store))
             store.stop()
+            load = prepare_load(store)
             figures[name, COLUMNS[1]].append(time_start(store))
             store.require_loopback()
             if options.load:
-                figures[name, COLUMNS[4]].append(count_first_requests(store, options))
+                figures[name, COLUMNS[4]].append(count_first_requests(store, load, options))
                 figures[name, COLUMNS[5]].append(store.resident_bytes() / MIB)
             if turn == 0 and name in options.idle_stores:
                 figures[name, COLUMNS[2]], figures[name, COLUMNS[3]] = ([it] for it in measure_idle(store, options))

@@ -50,18 +50,20 @@ def run_turn(
 ) -> Turn:
     """Sends the requests in a cycle until the time is over or `limit` are sent, and waits for all answers.
 
-    An answer with fewer than `answer_bytes` is a failure. With `settle`, the turn also waits for the store and the disk to be idle.
+    An answer with fewer than `answer_bytes` is a failure. With `settle`, the turn also waits for the store and the disk to be idle,
+    and reads the metrics of the cache.
     """
     file = store.directory / "requests"
     file.write_bytes("\0".join(request.text() for request in requests).encode())
     options = ["-t1", f"-c{clients}", f"-d{math.ceil(seconds) + TIMEOUT_SECONDS}", f"--timeout={TIMEOUT_SECONDS}"]
     arguments = [str(value) for value in (file, clients, seconds, limit, requests[0].payload, answer_bytes)]
     command = [wrk, *options, "-s", str(SCRIPT), f"http://{HOST}:{requests[0].port}", "--", *arguments]
-    traffic_before = store.cache_traffic()
+    read_traffic = store.cache_traffic if settle else lambda: (0.0, 0.0)
+    traffic_before = read_traffic()
     before = store.cpu_seconds()
     summary = _run_wrk(command)
     after = _await_idle(store) if settle else store.cpu_seconds()
-    hits, misses = (now - then for now, then in zip(store.cache_traffic(), traffic_before, strict=True))
+    hits, misses = (now - then for now, then in zip(read_traffic(), traffic_before, strict=True))
     if settle and requests[0].method != "GET":
         # Unsynced writes would reach the disk in another store's turn.
         os.sync()
