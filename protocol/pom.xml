@@ -50,7 +50,7 @@
       <groupId>org.conscrypt</groupId>
       <artifactId>conscrypt-openjdk-uber</artifactId>
     </dependency>
-    <!-- TLS of gRPC. Java's own is fast only when the optimizing compiler has compiled it, which local clusters do without. -->
+    <!-- TLS of gRPC. Java's own is fast only when the optimizing compiler has compiled it. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-tcnative-boringssl-static</artifactId>

@@ -569,7 +569,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    moorage.io/template-hash: 3c37f356d6adcfd063fb
+    moorage.io/template-hash: 7878be83e92b7a87ad4c
   labels:
     app.kubernetes.io/component: storage-node
     app.kubernetes.io/instance: main
@@ -657,7 +657,11 @@ spec:
           value: "true"
         - name: JAVA_TOOL_OPTIONS
           value: -XX:MaxRAMPercentage=40 -XX:MaxDirectMemorySize=858993440 -XX:+ExitOnOutOfMemoryError
-            -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5
+            -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5 -XX:Tier3DelayOn=0
+            -XX:Tier3DelayOff=0 -XX:Tier2InvokeNotifyFreqLog=14 -XX:Tier2BackedgeNotifyFreqLog=17
+            -XX:Tier0ProfilingStartPercentage=2000 -XX:Tier4MinInvocationThreshold=5000
+            -XX:Tier4BackEdgeThreshold=400000 -XX:TypeProfileLevel=0 -XX:MaxInlineLevel=5
+            -XX:FreqInlineSize=70 -XX:InlineSmallCode=600
         - name: JDK_JAVA_OPTIONS
           value: -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=/reports
         image: registry.example.org/moorage/moorage:1.2.3
@@ -799,7 +803,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   annotations:
-    moorage.io/template-hash: f44d66564e5f5aa4c49f
+    moorage.io/template-hash: cd3728ed80bf6ba4263c
   labels:
     app.kubernetes.io/component: api-server
     app.kubernetes.io/instance: main
@@ -858,6 +862,10 @@ spec:
         - name: JAVA_TOOL_OPTIONS
           value: -XX:MaxRAM=536870912 -XX:MaxRAMPercentage=50 -XX:MaxDirectMemorySize=107374180
             -XX:+ExitOnOutOfMemoryError -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5
+            -XX:Tier3DelayOn=0 -XX:Tier3DelayOff=0 -XX:Tier2InvokeNotifyFreqLog=14
+            -XX:Tier2BackedgeNotifyFreqLog=17 -XX:Tier0ProfilingStartPercentage=2000
+            -XX:Tier4MinInvocationThreshold=5000 -XX:Tier4BackEdgeThreshold=400000
+            -XX:TypeProfileLevel=0 -XX:MaxInlineLevel=5 -XX:FreqInlineSize=70 -XX:InlineSmallCode=600
         - name: TZ
           value: UTC
         image: registry.example.org/moorage/moorage:1.2.3
@@ -1026,7 +1034,11 @@ spec:
         env:
         - name: JAVA_TOOL_OPTIONS
           value: -XX:MaxRAMPercentage=50 -XX:MaxDirectMemorySize=429496720 -XX:+ExitOnOutOfMemoryError
-            -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5
+            -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5 -XX:Tier3DelayOn=0
+            -XX:Tier3DelayOff=0 -XX:Tier2InvokeNotifyFreqLog=14 -XX:Tier2BackedgeNotifyFreqLog=17
+            -XX:Tier0ProfilingStartPercentage=2000 -XX:Tier4MinInvocationThreshold=5000
+            -XX:Tier4BackEdgeThreshold=400000 -XX:TypeProfileLevel=0 -XX:MaxInlineLevel=5
+            -XX:FreqInlineSize=70 -XX:InlineSmallCode=600
         - name: TZ
           value: UTC
         envFrom:

@@ -435,7 +435,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   annotations:
-    moorage.io/template-hash: 07241e9ca8afbefb19e2
+    moorage.io/template-hash: 532951c3b2fed1dae9bd
   labels:
     app.kubernetes.io/component: storage-node
     app.kubernetes.io/instance: main
@@ -514,7 +514,11 @@ spec:
           value: "true"
         - name: JAVA_TOOL_OPTIONS
           value: -XX:MaxRAMPercentage=40 -XX:MaxDirectMemorySize=214748360 -XX:+ExitOnOutOfMemoryError
-            -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5
+            -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5 -XX:Tier3DelayOn=0
+            -XX:Tier3DelayOff=0 -XX:Tier2InvokeNotifyFreqLog=14 -XX:Tier2BackedgeNotifyFreqLog=17
+            -XX:Tier0ProfilingStartPercentage=2000 -XX:Tier4MinInvocationThreshold=5000
+            -XX:Tier4BackEdgeThreshold=400000 -XX:TypeProfileLevel=0 -XX:MaxInlineLevel=5
+            -XX:FreqInlineSize=70 -XX:InlineSmallCode=600
         image: moorage:test
         imagePullPolicy: IfNotPresent
         livenessProbe:
@@ -620,7 +624,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   annotations:
-    moorage.io/template-hash: 1024306ee7ba92a9daa7
+    moorage.io/template-hash: 735805d891c8cfcf7a62
   labels:
     app.kubernetes.io/component: api-server
     app.kubernetes.io/instance: main
@@ -680,7 +684,11 @@ spec:
         env:
         - name: JAVA_TOOL_OPTIONS
           value: -XX:MaxRAMPercentage=50 -XX:MaxDirectMemorySize=161061260 -XX:+ExitOnOutOfMemoryError
-            -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5
+            -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5 -XX:Tier3DelayOn=0
+            -XX:Tier3DelayOff=0 -XX:Tier2InvokeNotifyFreqLog=14 -XX:Tier2BackedgeNotifyFreqLog=17
+            -XX:Tier0ProfilingStartPercentage=2000 -XX:Tier4MinInvocationThreshold=5000
+            -XX:Tier4BackEdgeThreshold=400000 -XX:TypeProfileLevel=0 -XX:MaxInlineLevel=5
+            -XX:FreqInlineSize=70 -XX:InlineSmallCode=600
         image: moorage:test
         imagePullPolicy: IfNotPresent
         lifecycle:
@@ -834,7 +842,11 @@ spec:
         env:
         - name: JAVA_TOOL_OPTIONS
           value: -XX:MaxRAMPercentage=50 -XX:MaxDirectMemorySize=161061260 -XX:+ExitOnOutOfMemoryError
-            -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5
+            -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5 -XX:Tier3DelayOn=0
+            -XX:Tier3DelayOff=0 -XX:Tier2InvokeNotifyFreqLog=14 -XX:Tier2BackedgeNotifyFreqLog=17
+            -XX:Tier0ProfilingStartPercentage=2000 -XX:Tier4MinInvocationThreshold=5000
+            -XX:Tier4BackEdgeThreshold=400000 -XX:TypeProfileLevel=0 -XX:MaxInlineLevel=5
+            -XX:FreqInlineSize=70 -XX:InlineSmallCode=600
         image: moorage:test
         imagePullPolicy: IfNotPresent
         livenessProbe:

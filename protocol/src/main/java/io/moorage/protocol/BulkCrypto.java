@@ -9,8 +9,8 @@ import javax.crypto.spec.SecretKeySpec;
 import org.conscrypt.Conscrypt;
 
 /**
- * Ciphers and hashes for user data, from BoringSSL (Conscrypt). The JDK's own use AES-NI only after the C2 compiler has compiled them, and
- * local clusters run without C2: AES-GCM then does 20 MB/s instead of 2,500. The JDK's are the fallback on platforms for which Conscrypt
+ * Ciphers and hashes for user data, from BoringSSL (Conscrypt). The JDK's own use AES-NI only after the C2 compiler has compiled them.
+ * Until then, AES-GCM does 20 MB/s instead of 2,500. The JDK's are the fallback on platforms for which Conscrypt
  * has no library.
  *
  * <p>Each call of a cipher or HMAC copies the whole arrays that it gets, whatever part it uses. Do not pass short parts of long arrays.

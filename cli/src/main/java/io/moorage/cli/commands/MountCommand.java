@@ -198,7 +198,7 @@ public final class MountCommand extends CliCommand {
     private void hold(MountSettings settings, Path state, Optional<MetricsFile> metrics)
             throws MountException, InterruptedException, IOException {
         // Only the ciphers of TLS repay the optimizing compiler; see docs/development/design/runtime.md.
-        List<String> jvmOptions = JavaCommand.forSmallRequests();
+        List<String> jvmOptions = JavaCommand.forSmallRequests("compile_early");
         if (!settings.access().url().startsWith("https:")) {
             jvmOptions.addAll(JvmOptions.of("c1_alone"));
         }

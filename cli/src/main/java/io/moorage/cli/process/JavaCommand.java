@@ -23,7 +23,7 @@ public final class JavaCommand {
      */
     private static final String CHILD_JVM_OPTIONS = "moorage.jvm-options";
 
-    /** With fewer cores, the optimizing compilers of five JVMs take their CPU from the requests; see docs/development/design/runtime.md. */
+    /** With fewer cores, the optimizing compiler of the supervisor would take its CPU from the start and from the requests. */
     private static final int MIN_CORES_FOR_C2 = 8;
 
     private static final Pattern ANY_COLLECTOR = Pattern.compile("-XX:\\+Use(Serial|G1|Parallel|Z|Shenandoah)GC");
@@ -36,7 +36,7 @@ public final class JavaCommand {
     public static List<String> ofPod(
             String mainClass, ClassArchive archive, ManagedProcess process, Path config, int heapMiB) {
         List<String> command = jvm(process, archive, heapMiB);
-        command.addAll(forSmallRequests());
+        command.addAll(forSmallRequests("both_compilers"));
         String options = System.getProperty(CHILD_JVM_OPTIONS, System.getenv(JVM_OPTIONS));
         if (options != null && !options.isBlank()) {
             if (choosesCollector(options)) {
@@ -47,17 +47,19 @@ public final class JavaCommand {
         return program(command, mainClass, config);
     }
 
-    /** Returns the options of a JVM that answers one small request after the other. The list is modifiable. */
-    public static List<String> forSmallRequests() {
+    /** Returns the options of a JVM that answers one small request after the other, with that set for its compilers. The list is modifiable. */
+    public static List<String> forSmallRequests(String compilers) {
         return System.getProperty("os.name").equals("Linux")
-                ? JvmOptions.of("compile_early", "huge_pages")
-                : JvmOptions.of("compile_early");
+                ? JvmOptions.of(compilers, "huge_pages")
+                : JvmOptions.of(compilers);
     }
 
     /** Command line of the supervisor, which passes this program's JVM options and class archive on to the pods. */
     public static List<String> ofSupervisor(String mainClass, ManagedProcess process, Path directory, int heapMiB) {
         List<String> command = jvm(process, ClassArchive.CONTROL_PLANE, heapMiB);
         command.addAll(JvmOptions.of("compile_late"));
+        command.addAll(JvmOptions.of(
+                Runtime.getRuntime().availableProcessors() < MIN_CORES_FOR_C2 ? "c1_alone" : "both_compilers"));
         String options = System.getenv(JVM_OPTIONS);
         if (options != null) {
             command.add("-D" + CHILD_JVM_OPTIONS + "=" + options);
@@ -93,9 +95,6 @@ public final class JavaCommand {
         command.addAll(JvmOptions.of("local"));
         command.add("-Xmx" + heapMiB + "m");
         command.add("-XX:MaxDirectMemorySize=" + heapMiB / 2 + "m");
-        if (Runtime.getRuntime().availableProcessors() < MIN_CORES_FOR_C2) {
-            command.addAll(JvmOptions.of("c1_alone"));
-        }
         command.add("-XX:ErrorFile=" + process.logFile().resolveSibling(process.name() + ".crash"));
         command.add("-Dlogback.configurationFile=moorage-local-logback.xml");
         command.add("-Dmoorage.log=" + process.logFile());
