@@ -2,8 +2,7 @@
 # Compares Moorage with etcd, or with another checkout of Moorage. Both run at the same time and are measured in
 # alternating turns of seconds. Prints the medians of the turns, and the ratios of rate and median latency to the other.
 #
-#   WARMUP=240 MOORAGE_JVM_OPTIONS=-XX:TieredStopAtLevel=4 bench/kv-turns.sh
-#                                                    puts of 100 B by 1, 64 and 256 clients, long-running servers
+#   WARMUP=240 bench/kv-turns.sh                     puts of 100 B by 1, 64 and 256 clients, long-running servers
 #   OPERATIONS=PUT,GET,CAS SIZE=4KiB CLIENTS=64 TURNS=5 bench/kv-turns.sh
 #   BEFORE=../moorage-before bench/kv-turns.sh       beside another checkout, which must be built, instead of etcd
 #   KIND=files SIZE=1MiB KEYS=100 CLIENTS=16 OPERATIONS=PUT,GET BEFORE=../moorage-before bench/kv-turns.sh

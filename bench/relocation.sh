@@ -2,7 +2,7 @@
 # Measures how much longer requests take while extents move between groups, as they do after a cluster has grown: turns with and
 # without moves alternate. Files of the light client are 4 KiB and 1 MiB.
 #
-#   MOORAGE_JVM_OPTIONS=-XX:TieredStopAtLevel=4 bench/relocation.sh
+#   bench/relocation.sh
 #   bench/relocation.sh --rate 10MiB --turns 20      see io.moorage.bench.RelocationTurns
 #
 # Former copies stay on the disk for ten minutes: it needs some 20 GB.
