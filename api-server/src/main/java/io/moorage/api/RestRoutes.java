@@ -96,9 +96,7 @@ final class RestRoutes {
         routes.add(get("/storage/busiest", VIEWER, busiest::list));
         routes.add(get("/storage/traffic", VIEWER, exchange -> exchange.json(200, traffic.overview())));
         routes.addAll(resources(resources));
-
         routes.addAll(history(volumes));
-
         routes.addAll(raft(new RaftApi(volumes, watchers, config.keys().defaultVolume())));
         routes.addAll(feeds(volumes, watchers, config.webhooks().allow()));
         return routes;

@@ -39,8 +39,8 @@ final class LastVote {
     void restore() throws IOException {
         if (!isUsed && isFileEmpty()) {
             RaftStorageMetadata last = remembered.getMetadata();
-            // The replica may have acted in a term that it could not write. A vote for itself keeps it from voting
-            // there again.
+            // The replica may have acted in a term that it could not write.
+            // A vote for itself keeps it from voting in that term again.
             long term = Math.max(last.getTerm(), currentTerm.getAsLong());
             Properties fields = new Properties();
             fields.setProperty("term", Long.toString(term));
