@@ -103,6 +103,14 @@ final class ReplicaFiles {
         return term.find() ? Long.parseLong(term.group(1)) : 0;
     }
 
+    private long lastEntryTerm() throws IOException {
+        return Math.max(state.term(), segments.lastTerm());
+    }
+
+    private void writeTerm(long term) throws IOException {
+        DurableFiles.write(termFile, "term=" + term + "\nvotedFor=\n");
+    }
+
     LogFiles segments() {
         return segments;
     }
@@ -115,8 +123,14 @@ final class ReplicaFiles {
         return hasDataDirectory;
     }
 
-    /** See {@link LogFiles#tidy}. */
+    /** Raises a term that Ratis has failed to write, and calls {@link LogFiles#tidy}. */
     void tidy() throws IOException {
+        long term = lastEntryTerm();
+        if (storedTerm() < term) {
+            // In the stored term, a deposed leader could overwrite committed entries.
+            // No vote is needed: another candidate of the new term lacks that term's entries, and is refused.
+            writeTerm(term);
+        }
         if (state.isCopy()) {
             // The copy must be durable before the log that it replaces is deleted.
             DurableFiles.sync(directory.group(group));
@@ -129,8 +143,7 @@ final class ReplicaFiles {
      * {@code aside}. Can be repeated after a crash.
      */
     void salvage(Member self, Path aside) throws IOException {
-        long term = Math.max(storedTerm(), Math.max(state.term(), segments.lastTerm()));
-        DurableFiles.write(termFile, "term=" + term + "\nvotedFor=\n");
+        writeTerm(Math.max(storedTerm(), lastEntryTerm()));
         Files.createDirectories(directory.group(group));
 
         Path extents = directory.group(group).resolve(Replica.EXTENTS);

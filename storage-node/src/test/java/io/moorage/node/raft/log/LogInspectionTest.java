@@ -123,6 +123,17 @@ class LogInspectionTest {
         assertThat(LogDirectory.readMembers(log)).containsExactly(SELF);
     }
 
+    @ParameterizedTest
+    @CsvSource({"0+9, -1, 0, 1, ''", "'', 20, 0, 1, ''", "0+9, 9, 1, 1, other", "0+9, 9, 2, 2, other"})
+    void aMemberNeverOpensInATermBelowItsEntries(String segments, long applied, int stored, int term, String vote)
+            throws IOException {
+        create(List.of(SELF, member("other")), segments, applied, 9);
+        Path file = Files.writeString(log.resolve("current/raft-meta"), "term=" + stored + "\nvotedFor=other\n");
+
+        assertThat(start()).isEmpty();
+        assertThat(file).hasContent("term=" + term + "\nvotedFor=" + vote);
+    }
+
     @Test
     void twoMixedCopiesWithAllEntriesAreSortedOut() throws IOException {
         create(List.of(SELF), "0+2 0-4 5+9", -1, 9);

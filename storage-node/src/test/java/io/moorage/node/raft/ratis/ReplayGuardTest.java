@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -121,6 +123,24 @@ class ReplayGuardTest {
         buildBacklog(first, second);
         leader.server.close();
         await().atMost(PATIENCE).until(() -> first.leads() || second.leads());
+    }
+
+    @Test
+    void candidateAndVoterSyncTheDirectoryOfTheirVote() throws Exception {
+        Path events = directory.resolve("events.jfr");
+        try (Recording recording = new Recording()) {
+            recording.enable("jdk.FileForce").withoutThreshold();
+            recording.start();
+            leader.server.close();
+            await().atMost(PATIENCE).until(() -> first.leads() || second.leads());
+            recording.dump(events);
+        }
+        for (Node node : List.of(first, second)) {
+            String current = node.getId() + "/" + GROUP.getUuid() + "/current";
+            assertThat(RecordingFile.readAllEvents(events))
+                    .extracting(event -> event.getString("path"))
+                    .anyMatch(path -> path != null && Path.of(path).endsWith(current));
+        }
     }
 
     private void buildBacklog(Node... replaying) throws Exception {
