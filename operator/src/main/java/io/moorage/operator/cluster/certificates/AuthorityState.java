@@ -197,8 +197,12 @@ record AuthorityState(
             return this;
         }
         if (validNext.isPresent()) {
-            Optional<CertificateAuthority> newer =
-                    validOwn(request, now).filter(own -> !isSame(own, validNext.get()) && !isSame(own, issuer));
+            Optional<CertificateAuthority> former = validOwn(request, now).filter(own -> isSame(own, issuer));
+            if (former.isPresent()) {
+                // The user has withdrawn the next CA before it issued anything.
+                return new AuthorityState(former.get(), Optional.empty(), retired, rotation);
+            }
+            Optional<CertificateAuthority> newer = validOwn(request, now).filter(own -> !isSame(own, validNext.get()));
             return newer.isPresent()
                     ? new AuthorityState(issuer, newer, retired, request.rotation())
                     : issuedBy(validNext.get(), rotation);
@@ -278,7 +282,8 @@ record AuthorityState(
         boolean isOurs = issuer.certificate().getSubjectX500Principal().equals(request.authorityName());
         boolean isOld = !now.isBefore(
                 issuer.certificate().getNotAfter().toInstant().minus(CertificateAuthority.LIFETIME.dividedBy(3)));
-        return isOurs && !isOld && rotation.equals(request.rotation())
+        boolean isAsked = !request.rotation().isEmpty() && !rotation.equals(request.rotation());
+        return isOurs && !isOld && !isAsked
                 ? Optional.empty()
                 : Optional.of(CertificateAuthority.create(request.authorityName(), now));
     }

@@ -65,6 +65,10 @@ import org.bouncycastle.asn1.x509.GeneralName;
 public final class ClusterCertificates implements AutoCloseable {
     /** Annotation of our Secrets and ConfigMaps: when their entries last changed. */
     private static final String CHANGED = "moorage.io/changed-at";
+
+    /** Stands for a lost annotation. The plan gives an object from the future the present time, and keeps its keys. */
+    private static final Instant UNKNOWN_TIME = Instant.parse("9999-01-01T00:00:00Z");
+
     /** The kubelet watches Secrets. Annotating a pod before the kubelet has seen the new Secret would not refresh its files. */
     private static final Duration WATCH_DELAY = Duration.ofSeconds(2);
 
@@ -277,7 +281,8 @@ public final class ClusterCertificates implements AutoCloseable {
         try {
             return new Content(entries == null ? Map.of() : entries, Instant.parse(changed));
         } catch (DateTimeParseException e) {
-            return new Content(Map.of(), Instant.EPOCH);
+            boolean isOurs = entries != null && Names.isOf(object, Names.CERTIFICATES);
+            return isOurs ? new Content(entries, UNKNOWN_TIME) : new Content(Map.of(), Instant.EPOCH);
         }
     }
 

@@ -149,6 +149,26 @@ class CertificatePlanTest {
     }
 
     @Test
+    void removingTheAnnotationStartsNoRotation() {
+        request = request("1", Optional.empty(), Optional.empty());
+        round();
+        request = request("", Optional.empty(), Optional.empty());
+        assertThat(after(CertificatePlan.PROPAGATION).writes()).isEmpty();
+    }
+
+    @Test
+    void aWithdrawnCaIssuesNothing() {
+        CertificateAuthority own = CertificateAuthority.create(new X500Principal("CN=company"), now);
+        CertificateAuthority mistaken = CertificateAuthority.create(new X500Principal("CN=other"), now);
+        for (CertificateAuthority supplied : List.of(own, mistaken, own, own)) {
+            request = request("", Optional.of("own"), Optional.of(supplied));
+            after(CertificatePlan.PROPAGATION);
+            assertThat(own.hasIssued(certificate(TlsObject.NODES))).isTrue();
+        }
+        assertThat(round().state().orElseThrow().step()).isEqualTo(Step.SETTLED);
+    }
+
+    @Test
     void usesAndFollowsOwnCa() {
         request = request("", Optional.of("own"), Optional.empty());
         assertThat(round().state()).isEmpty();

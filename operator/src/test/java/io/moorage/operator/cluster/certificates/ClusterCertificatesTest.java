@@ -100,6 +100,23 @@ class ClusterCertificatesTest {
                 .isEqualTo(LIFETIME.toSeconds());
     }
 
+    @ParameterizedTest
+    @CsvSource({"main-ca", "main-api-tls"})
+    void aSecretThatHasLostItsAnnotationsKeepsItsKeys(String name) {
+        cluster.setSpec(StorageClusterSpecBuilder.builder().build());
+        round(start);
+        Secret before = kubernetes.get(Secret.class, name);
+        before.getMetadata().setAnnotations(Map.of());
+        kubernetes.client().resource(before).update();
+
+        round(start.plusSeconds(1));
+
+        Secret after = kubernetes.get(Secret.class, name);
+        assertThat(after.getData()).isEqualTo(before.getData());
+        assertThat(after.getMetadata().getAnnotations())
+                .containsValue(start.plusSeconds(1).toString());
+    }
+
     @Test
     void reportsCertificatesWhoseRenewalIsOverdue() {
         writeAuthority();
