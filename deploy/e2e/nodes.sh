@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Changes the number of storage nodes. Fails unless a manifest can be applied again after autoscaling, the REST API removes an autoscaled
-# node, Karpenter's taint empties a machine, and a dead node can be scaled away.
+# node, Karpenter's taint empties a machine, a dead node can be scaled away, and no node leaves without a drain.
 #
 # common.sh says what it needs, and has more settings. This test also needs E2E_MACHINES, and TAINTS those machines for a while.
 set -euo pipefail
@@ -81,4 +81,27 @@ recovered
 verify
 untaint
 equal "machines that keep the taint" "$(kubectl get nodes --selector "$machines" --output 'jsonpath={.items[*].spec.taints}' | grep -cF "${taint%:*}" || true)" 0
+
+step "a refused scale-down removes no node when the StatefulSet is recreated, as it is for larger disks"
+uids >"$work/before"
+k patch storagecluster/main --type json --patch '[{"op":"remove","path":"/spec/groups"},{"op":"remove","path":"/spec/autoscaling"},
+  {"op":"replace","path":"/spec/nodes","value":1}]' >/dev/null
+is_refused() { message storagecluster/main Degraded | grep 'set spec.nodes to at least 3'; }
+wait_for 60 "the scale-down is refused" is_refused
+k delete statefulset/main-node --cascade orphan >/dev/null
+wait_for 60 "the StatefulSet is recreated" k get statefulset/main-node
+equal "replicas of the StatefulSet" "$(get statefulset/main-node '{.spec.replicas}')" 3
+uids | diff "$work/before" - >&2 || die "pods were removed"
+
+step "a cluster that is created again drains the nodes that its manifest does not ask for"
+change '"nodes":4,"groups":[{"replicas":3,"count":2}]'
+wait_for "$patience" "the cluster has four nodes" settled 4
+k delete storagecluster main --wait --timeout 10s >/dev/null
+has_no_pods() { is "$(k get pods --selector moorage.io/cluster=main --output name)" ""; }
+wait_for "$patience" "the pods are removed" has_no_pods
+apply_manifest 3
+wait_for 60 "the StatefulSet is created" k get statefulset/main-node
+equal "replicas of the StatefulSet" "$(get statefulset/main-node '{.spec.replicas}')" 4
+wait_for "$patience" "the cluster has three nodes" settled 3
+verify
 summary

@@ -134,13 +134,14 @@ final class ClusterRound {
         this.turn = UpdateTurn.unchanged(cluster);
     }
 
-    /** Whether any one storage node can stop without costing a group its majority. */
+    /** Whether any one storage node can stop without costing a group its majority, and without losing its disk. */
     boolean canLoseNode() {
-        return groups().stream()
-                .allMatch(id -> isLocked(id)
-                        || snapshot.group(id)
-                                .filter(group -> group.canLoseMember() && !hasLastKey(group))
-                                .isPresent());
+        return ClusterProblems.deletedClaims(nodePods, claims).isEmpty()
+                && groups().stream()
+                        .allMatch(id -> isLocked(id)
+                                || snapshot.group(id)
+                                        .filter(group -> group.canLoseMember() && !hasLastKey(group))
+                                        .isPresent());
     }
 
     /** Whether a majority of the members of each group is healthy, so that nothing is lost with the others. */

@@ -140,7 +140,7 @@ final class ClusterWorkloads {
                                 round.groupProblems.stream().findFirst()),
                         round.turn.waitsFor(),
                         round.now)
-                .sparingDisks(round.cluster, round.claims, round.now);
+                .sparingDisks(round.cluster, round.nodePods, round.claims, round.now);
         round.update = Optional.of(update);
         round.updateWaits |= update.isHeld();
         round.busy |= update.status().isPresent() && !round.updateWaits;

@@ -1,6 +1,8 @@
 package io.moorage.operator.cluster;
 
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
+import io.fabric8.kubernetes.api.model.PersistentVolumeClaimSpec;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
@@ -10,6 +12,7 @@ import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
+import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.operator.common.Names;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
@@ -21,6 +24,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Decides how many storage nodes there are at this moment. New nodes are added at once. Nodes beyond {@link DesiredNodes}
@@ -36,7 +40,44 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
     private static final double MAX_FILL = 0.9;
 
     /**
-     * @param present current replicas of the StatefulSet; 0 if there is none
+     * Returns how many storage nodes may hold data while the StatefulSet is missing, as it is when disks grow. A new StatefulSet with fewer
+     * replicas would remove the others without a drain. If the status lists no nodes, the cluster may continue with the disks of a deleted one.
+     */
+    static int withoutStatefulSet(StorageCluster cluster, List<Pod> pods, List<PersistentVolumeClaim> claims) {
+        List<NodeStatus> listed = listedNodes(cluster);
+        Stream<String> known = listed.isEmpty()
+                ? claims.stream()
+                        .filter(claim -> mayHaveData(claim) && !claim.isMarkedForDeletion())
+                        .map(claim -> claim.getMetadata().getName().replaceFirst("^" + Names.claim(""), ""))
+                : listed.stream().map(NodeStatus::name);
+        Stream<String> running = pods.stream()
+                .filter(pod -> !pod.isMarkedForDeletion())
+                .map(pod -> pod.getMetadata().getName());
+        return Stream.concat(known, running)
+                .mapToInt(node -> Names.ordinal(cluster, node) + 1)
+                .max()
+                .orElse(0);
+    }
+
+    private static List<NodeStatus> listedNodes(StorageCluster cluster) {
+        return cluster.getStatus() == null ? List.of() : cluster.getStatus().nodes();
+    }
+
+    private static boolean hasAnswered(String name, StorageCluster cluster) {
+        return listedNodes(cluster).stream().anyMatch(node -> node.name().equals(name) && node.id() != null);
+    }
+
+    /** A claim that is restored from a snapshot may stay unbound until its pod starts. */
+    private static boolean mayHaveData(PersistentVolumeClaim claim) {
+        PersistentVolumeClaimSpec spec = claim.getSpec();
+        return spec.getVolumeName() != null
+                || spec.getDataSource() != null
+                || spec.getDataSourceRef() != null
+                || spec.getSelector() != null;
+    }
+
+    /**
+     * @param present current replicas of the StatefulSet, or {@link #withoutStatefulSet}
      * @param snapshot with all present nodes, including those that are leaving
      */
     static NodeCount decide(
@@ -141,24 +182,40 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
                         + "; start it again. If its disk is lost, delete its pod and the claim " + Names.claim(name));
             }
         }
-        boolean hasAnswered =
-                status.nodes().stream().anyMatch(node -> node.name().equals(name) && node.id() != null);
-        boolean losesDisk = cluster.getSpec().storage().whenScaled() == DeletionPolicy.DELETE
-                && claims.stream()
-                        .anyMatch(claim -> claim.getMetadata().getName().equals(Names.claim(name))
-                                && claim.getSpec().getVolumeName() != null);
-        return !hasAnswered && losesDisk
-                ? Optional.of("storage node " + name
-                        + " stays, because it has never answered, and the content of its disk is unknown;"
-                        + " start it, or set spec.storage.whenScaled to Retain")
+        Optional<PersistentVolumeClaim> disk = claims.stream()
+                .filter(claim -> claim.getMetadata().getName().equals(Names.claim(name)) && mayHaveData(claim))
+                .findFirst();
+        if (disk.isEmpty() || hasAnswered(name, cluster)) {
+            return Optional.empty();
+        }
+        String stays = "storage node " + name
+                + " stays, because it has never answered, and the content of its disk is unknown; start it";
+        if (!creationTime(disk.get()).isAfter(creationTime(cluster))) {
+            // The disk of an earlier cluster may have the only replica of a group, which would be created anew without
+            // it.
+            return Optional.of(stays + ". If its disk is lost, or was drained earlier, delete its pod and the claim "
+                    + Names.claim(name));
+        }
+        return cluster.getSpec().storage().whenScaled() == DeletionPolicy.DELETE
+                ? Optional.of(stays + ", or set spec.storage.whenScaled to Retain")
                 : Optional.empty();
+    }
+
+    private static Instant creationTime(HasMetadata resource) {
+        return Instant.parse(resource.getMetadata().getCreationTimestamp());
     }
 
     /** Whether all groups are known to have all their data on other nodes. */
     private static boolean isReplaced(String name, StorageCluster cluster, ClusterSnapshot snapshot) {
-        return cluster.getStatus() != null
-                && !snapshot.groups().isEmpty()
-                && snapshot.groups().stream().allMatch(group -> group.leader().isPresent())
+        if (cluster.getStatus() == null) {
+            return false;
+        }
+        if (snapshot.groups().isEmpty()) {
+            // The first groups wait for all nodes, including one that Kubernetes has no room for.
+            return !hasAnswered(name, cluster)
+                    && snapshot.nodes().stream().limit(DesiredNodes.of(cluster)).allMatch(NodeReport::reachable);
+        }
+        return snapshot.groups().stream().allMatch(group -> group.leader().isPresent())
                 && MachineDrains.isUnused(name, snapshot);
     }
 

@@ -131,8 +131,11 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
     }
 
     /** Waits instead of restarting a pod whose claim is being deleted: Kubernetes would destroy its disk, which may have the only copy. */
-    RollingUpdate sparingDisks(StorageCluster cluster, List<PersistentVolumeClaim> claims, Instant now) {
-        return ClusterProblems.deletedClaims(restart, claims)
+    RollingUpdate sparingDisks(
+            StorageCluster cluster, List<Pod> pods, List<PersistentVolumeClaim> claims, Instant now) {
+        boolean asksUser =
+                status.isPresent() && cluster.getSpec().updateStrategy().type() == UpdateType.ON_DELETE;
+        return ClusterProblems.deletedClaims(asksUser ? pods : restart, claims)
                 .map(why -> waitFor(cluster, status.orElseThrow().updatedNodes(), why, now))
                 .orElse(this);
     }

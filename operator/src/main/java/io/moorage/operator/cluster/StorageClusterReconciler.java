@@ -228,10 +228,11 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
     /** Queries the storage nodes, and decides which of them stay and which must be emptied. */
     private ClusterRound observe(
             StorageCluster cluster, CertificateRound tls, List<Pod> pods, KubernetesClient kubernetes, Instant now) {
+        List<PersistentVolumeClaim> claims = informers.get(cluster, PersistentVolumeClaim.class);
         int replicas = informers.get(cluster, StatefulSet.class).stream()
                 .mapToInt(set -> set.getSpec().getReplicas())
                 .max()
-                .orElse(oneProcess.isPresent() ? 1 : 0);
+                .orElseGet(() -> oneProcess.isPresent() ? 1 : NodeCount.withoutStatefulSet(cluster, pods, claims));
         Map<Boolean, List<Pod>> podsByIsNode = pods.stream()
                 .filter(pod -> !Names.isOf(pod, Names.MOVER) && !NodeCount.isAbandoned(pod, cluster, replicas, now))
                 .collect(Collectors.partitioningBy(
@@ -239,8 +240,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         ClusterSnapshot snapshot = tls.status() == null
                 ? ClusterObserver.withoutAnswers(cluster, replicas, "the cluster has no certificates yet")
                 : observer.observe(cluster, replicas, podsByIsNode.get(true), now);
-        NodeCount nodeCount =
-                NodeCount.decide(cluster, replicas, snapshot, informers.get(cluster, PersistentVolumeClaim.class));
+        NodeCount nodeCount = NodeCount.decide(cluster, replicas, snapshot, claims);
         ClusterRound round = new ClusterRound(cluster, tls.status(), snapshot, podsByIsNode, nodeCount, informers, now);
         round.draining.addAll(MachineDrains.nodesToEmpty(cluster, round.nodePods, kubernetes));
         round.nodeRefusal = informers.get(cluster, StatefulSet.class).stream()

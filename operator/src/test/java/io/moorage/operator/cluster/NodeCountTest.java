@@ -116,11 +116,14 @@ class NodeCountTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"DELETE, disk, 4", "DELETE, , 3", "RETAIN, disk, 3"})
-    void removesNodeThatNeverAnsweredUnlessThatDeletesADisk(DeletionPolicy whenScaled, String disk, int remaining) {
+    @CsvSource({"DELETE, disk, 1, 4", "DELETE, , 1, 3", "RETAIN, disk, 1, 3", "RETAIN, disk, -1, 4", "RETAIN, , -1, 3"})
+    void removesNodeThatNeverAnsweredUnlessItsDiskMayMatter(
+            DeletionPolicy whenScaled, String disk, int secondsAfterCluster, int remaining) {
         PersistentVolumeClaim claim = new PersistentVolumeClaimBuilder()
                 .withNewMetadata()
                 .withName("data-main-node-3")
+                .withCreationTimestamp(
+                        Instant.ofEpochSecond(secondsAfterCluster).toString())
                 .endMetadata()
                 .withNewSpec()
                 .withVolumeName(disk)
@@ -130,6 +133,36 @@ class NodeCountTest {
                 withStatus(whenScaled, null, 1), 4, withDeadNode().build(), List.of(claim));
         assertThat(count.replicas()).isEqualTo(remaining);
         assertThat(count.refused().isPresent()).isEqualTo(remaining == 4);
+        assertThat(NodeCount.withoutStatefulSet(SnapshotBuilder.cluster(3), List.of(), List.of(claim)))
+                .isEqualTo(disk == null ? 0 : 4);
+        PersistentVolumeClaim restored = claim.edit()
+                .editSpec()
+                .withNewDataSource("", "VolumeSnapshot", "s")
+                .endSpec()
+                .build();
+        assertThat(NodeCount.withoutStatefulSet(SnapshotBuilder.cluster(3), List.of(), List.of(restored)))
+                .isEqualTo(4);
+    }
+
+    @Test
+    void countsNodesOfTheStatusWhileTheStatefulSetAndItsPodsAreMissing() {
+        assertThat(NodeCount.withoutStatefulSet(withStatus(DeletionPolicy.DELETE, null, 1), List.of(), List.of()))
+                .isEqualTo(4);
+    }
+
+    @Test
+    void newClusterGivesUpANodeThatNeverStarted() {
+        StorageCluster cluster = SnapshotBuilder.cluster(3);
+        cluster.setStatus(StorageClusterStatusBuilder.builder().build());
+        assertThat(decide(cluster, 4, SnapshotBuilder.nodes(4).silent(3).build())
+                        .replicas())
+                .isEqualTo(3);
+        assertThat(decide(
+                                cluster,
+                                4,
+                                SnapshotBuilder.nodes(4).silent(2).silent(3).build())
+                        .replicas())
+                .isEqualTo(4);
     }
 
     @ParameterizedTest
@@ -155,6 +188,7 @@ class NodeCountTest {
         StorageCluster cluster = SnapshotBuilder.cluster(StorageClusterSpecBuilder.builder()
                 .storage(StorageSpecBuilder.builder().whenScaled(whenScaled).build())
                 .build());
+        cluster.getMetadata().setCreationTimestamp(Instant.EPOCH.toString());
         cluster.setStatus(StorageClusterStatusBuilder.builder()
                 .nodes(List.of(
                         NodeStatusBuilder.builder().name("main-node-3").id(id).build()))

@@ -56,11 +56,20 @@ class RollingUpdateTest {
                 .build());
         for (boolean isReady : List.of(true, false)) {
             RollingUpdate update = decide(cluster, FINE, pod(0, "old", true), pod(1, "old", isReady));
-            assertThat(update.sparingDisks(cluster, List.of(), NOW).restart()).hasSize(1);
-            RollingUpdate spared = update.sparingDisks(cluster, claims, NOW);
+            assertThat(update.sparingDisks(cluster, List.of(), List.of(), NOW).restart())
+                    .hasSize(1);
+            RollingUpdate spared = update.sparingDisks(cluster, List.of(), claims, NOW);
             assertThat(spared.restart()).isEmpty();
             assertThat(spared.status().orElseThrow().message()).contains("data-main-node-1");
         }
+        StorageCluster manual = SnapshotBuilder.cluster(StorageClusterSpecBuilder.builder()
+                .updateStrategy(new UpdateStrategy(UpdateType.ON_DELETE, null, null))
+                .build());
+        Pod pod = pod(1, "old", true);
+        RollingUpdate advice = decide(manual, FINE, pod).sparingDisks(manual, List.of(pod), claims, NOW);
+        assertThat(advice.status().orElseThrow().message())
+                .contains("data-main-node-1")
+                .doesNotContain("delete these");
     }
 
     @Test

@@ -214,6 +214,18 @@ class StorageClusterReconcilerTest {
         });
     }
 
+    @Test
+    void recreatedStatefulSetKeepsNodesThatAreNotDrained() {
+        create(spec -> spec.nodes(5));
+        await().atMost(PATIENCE)
+                .until(() -> status() != null && status().nodes().size() == 5);
+        edit(spec -> spec.nodes(3));
+        await().atMost(PATIENCE).until(() -> status().observedGeneration() > 1);
+        kubernetes.delete(StatefulSet.class, "main-node");
+        StatefulSet recreated = await().atMost(PATIENCE).until(() -> nodes().get(), set -> set != null);
+        assertThat(recreated.getSpec().getReplicas()).isEqualTo(5);
+    }
+
     /** Otherwise everyone who may create StorageUsers could read the key of the CA through an API server. */
     @Test
     void apiServersMayReadSecretOnlyAfterItBelongsToUser() {
@@ -278,6 +290,7 @@ class StorageClusterReconcilerTest {
             reportsInvalidScrubScheduleAndRunsValidOne();
             createsAndRemovesDedicatedGroupWithVolume(nodes);
             createsEncryptedVolumeInItsOwnGroup(nodes);
+            allowsNoEvictionWhileAClaimIsBeingDeleted();
         }
     }
 
@@ -697,6 +710,18 @@ class StorageClusterReconcilerTest {
                                 .contains("is replaced when")));
         nodes.start(1);
         awaitMaxUnavailable(1);
+    }
+
+    private void allowsNoEvictionWhileAClaimIsBeingDeleted() {
+        awaitMaxUnavailable(1);
+        var claim = kubernetes
+                .client()
+                .persistentVolumeClaims()
+                .inNamespace(kubernetes.namespace())
+                .withName("data-main-node-0");
+        claim.accept(held -> held.addFinalizer("kubernetes.io/pvc-protection"));
+        claim.delete();
+        awaitMaxUnavailable(0);
     }
 
     private void awaitMaxUnavailable(int expected) {
