@@ -21,7 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 class SupportBundleTest {
     private static final String PODS = """
             {"items": [{
-              "metadata": {"name": "main-node-0", "annotations": {"moorage.io/pause": "kept-annotation",
+              "metadata": {"labels": {"password": "hidden"}, "tags": {"a": "hidden"}, "policy": "{\\"Condition\\": {\\"aws:Referer\\": \\"hidden\\"}}",
+                "name": "main-node-0", "annotations": {"moorage.io/pause": "kept-annotation",
                 "kubectl.kubernetes.io/last-applied-configuration": "hidden-1", "moorage.io/fingerprint": "hidden-2"}},
               "spec": {"containers": [{"image": "moorage:7", "args": ["hidden-3"],
                 "env": [{"name": "A", "value": "hidden-4"}, {"name": "MY_TOKEN", "value": "hidden-5"}]}]},
@@ -31,7 +32,8 @@ class SupportBundleTest {
               {"involvedObject": {"name": "shop"}, "message": "hidden"}]}""";
     private static final String LOG = """
             Picked up JAVA_TOOL_OPTIONS: -Dx=hidden
-            kept-line with hidden-5, https://hook.invalid/hidden and https://store.invalid?sig=hidden
+            kept-line with hidden-5, https://hook.invalid/hidden, https://hook.invalid/api/hooks/hidden and https://store.invalid?sig=hidden
+            http://id:hidden/hidden@store.invalid s3://bucket/p?sig=hidden https://hook.invalid:8443/h?to=a@b&sig=hidden
             Authorization: Bearer hidden0123456789abc AccountKey=hidden {"secretAccessKey":"hidden"}
             """;
 

@@ -26,7 +26,7 @@ final class Redaction {
 
     /** Fields with free text of users, at any depth. */
     private static final Set<String> PRIVATE_FIELDS =
-            Set.of("value", "args", "command", "volumeAttributes", "options", "token", "demotionToken");
+            Set.of("value", "args", "command", "volumeAttributes", "options", "token", "demotionToken", "tags");
 
     private static final Set<String> BULKY_FIELDS = Set.of("managedFields", "images");
     private static final Pattern PUBLIC_ANNOTATION =
@@ -34,13 +34,16 @@ final class Redaction {
     private static final Pattern PUBLIC_ENTRY = Pattern.compile("(?i).*(\\.crt|endpoint|keyId)");
     private static final Pattern SECRET_NAME = Pattern.compile("(?i)passw|secret|token|key|credential");
 
+    /** The conditions of a bucket policy can compare a header with a shared secret. */
+    private static final Pattern POLICY_CONDITIONS = Pattern.compile("(?s)(\"Condition\").*");
+
     /** Group 1 of each pattern stays. */
     private static final List<Pattern> SECRET_TEXTS = Stream.of(
-                    "(://)[^\\s/\"]+(?=@)",
-                    "(https?://[^\\s?\"]+\\?)[^\\s\"]+",
+                    "(://)(?:[^\\s/\":?\\[]+:(?!\\d+[/?])[^\\s\"]+|[^\\s/\"]+)(?=@)",
+                    "(://[^\\s?\"]+\\?)[^\\s\"]+",
                     // The path of a webhook is often its password. Those of Kubernetes, of REST and of runbooks are
                     // not.
-                    "(https?://[^\\s/\"]+/)(?!apis?/|storage/|[^\\s\"]*answer-alerts)[^\\s\"]+",
+                    "(https?://[^\\s/\"]+/)(?!api/v1/(?:namespaces|nodes|persistentvolumes)|apis/[a-z0-9.]+/v\\d|storage/|[^\\s\"]*answer-alerts)[^\\s\"]+",
                     "(Picked up \\w+: ).*",
                     "(?i)((?:password|secret|token|(?:access|account|secret)[-_]?key|signature)(?:=|\": ?\"))[^\\s\"]+",
                     "(Secret key: +)\\S+",
@@ -87,7 +90,10 @@ final class Redaction {
                     .addAll(node.valueStream().map(this::clean).toList());
         }
         if (!node.isObject()) {
-            return node.isTextual() ? TextNode.valueOf(clean(node.asText())) : node;
+            return node.isTextual()
+                    ? TextNode.valueOf(
+                            POLICY_CONDITIONS.matcher(clean(node.asText())).replaceFirst("$1" + REMOVED))
+                    : node;
         }
         if (SECRET_NAME.matcher(node.path("name").asText()).find()) {
             note(node.path("value").asText());
@@ -100,6 +106,10 @@ final class Redaction {
                 ObjectNode annotations = copy.putObject(name);
                 value.forEachEntry((key, text) -> annotations.put(
                         key, PUBLIC_ANNOTATION.matcher(key).matches() ? clean(text.asText()) : REMOVED));
+            } else if (name.equals("labels")) {
+                ObjectNode labels = copy.putObject(name);
+                value.forEachEntry((key, text) ->
+                        labels.put(key, SECRET_NAME.matcher(key).find() ? REMOVED : clean(text.asText())));
             } else if (!BULKY_FIELDS.contains(name)) {
                 copy.set(name, clean(value));
             }
