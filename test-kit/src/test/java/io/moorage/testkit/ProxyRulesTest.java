@@ -36,6 +36,7 @@ class ProxyRulesTest {
             https://a.Store.invalid               | x, store.invalid      | false
             https://a.store.invalid.              | .store.invalid        | false
             https://a.store.invalid               | *.store.invalid       | false
+            https://store.invalid                 | store.invalid.\t,x    | false
             https://restore.invalid               | store.invalid         | true
             https://store.invalid                 | store.invalid:443     | false
             https://store.invalid:9000            | store.invalid:443     | true
@@ -55,7 +56,7 @@ class ProxyRulesTest {
     void onlyOutsideCallsUseTheProxy(URI url, String exceptions, boolean isProxied) throws IOException {
         ProxyRules rules = new ProxyRules(Map.of(
                 "https_proxy",
-                "proxy.invalid:3128",
+                "my_proxy.invalid:3128",
                 "NO_PROXY",
                 exceptions,
                 "KUBERNETES_SERVICE_HOST",

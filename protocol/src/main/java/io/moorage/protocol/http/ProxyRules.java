@@ -10,6 +10,9 @@ import java.net.InetAddress;
 import java.net.MalformedURLException;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.URL;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -41,7 +44,7 @@ public final class ProxyRules {
 
     public ProxyRules(Map<String, String> environment) {
         this.environment = Map.copyOf(environment);
-        this.exceptions = Splitter.on(CharMatcher.anyOf(", "))
+        this.exceptions = Splitter.on(CharMatcher.whitespace().or(CharMatcher.is(',')))
                 .omitEmptyStrings()
                 .splitToList(
                         (variable("NO_PROXY") + "," + variable("KUBERNETES_SERVICE_HOST")).toLowerCase(Locale.ROOT));
@@ -79,8 +82,9 @@ public final class ProxyRules {
     }
 
     private static boolean matches(String entry, String host, int port) {
-        String name =
-                InetAddresses.isInetAddress(entry) ? entry : entry.replaceAll(":" + port + "$|[\\[\\]]|^\\*?\\.", "");
+        String name = InetAddresses.isInetAddress(entry)
+                ? entry
+                : entry.replaceAll(":" + port + "$|[\\[\\]]|^\\*?\\.|\\.$", "");
         if (name.equals("*")) {
             return true;
         }
@@ -119,16 +123,19 @@ public final class ProxyRules {
 
     private static HttpProxy parse(String name, String value) throws MalformedURLException {
         try {
-            URI proxy = new URI(value.contains("://") ? value : "http://" + value);
-            if ("http".equalsIgnoreCase(proxy.getScheme()) && proxy.getHost() != null && proxy.getPort() <= 0xffff) {
-                String[] login = Strings.nullToEmpty(proxy.getUserInfo()).split(":", 2);
+            // Unlike URI, URL finds a host with an underscore, such as a service of Docker Compose.
+            URL proxy = new URI(value.contains("://") ? value : "http://" + value).toURL();
+            if (proxy.getProtocol().equals("http") && !proxy.getHost().isEmpty() && proxy.getPort() <= 0xffff) {
+                String[] login = URLDecoder.decode(
+                                Strings.nullToEmpty(proxy.getUserInfo()).replace("+", "%2B"), StandardCharsets.UTF_8)
+                        .split(":", 2);
                 return new HttpProxy(
                         proxy.getHost(),
                         proxy.getPort() < 0 ? HTTP_PORT : proxy.getPort(),
                         login[0],
                         login.length > 1 ? login[1] : "");
             }
-        } catch (URISyntaxException e) {
+        } catch (URISyntaxException | MalformedURLException | IllegalArgumentException e) {
             // Its message would quote the password.
         }
         throw new MalformedURLException(name + " is '" + value.replaceFirst("(?s)^(\\w+://)?.*@", "$1...@")
