@@ -18,8 +18,8 @@
       <div class="banner warn" id="public">@template.parts.icon("alert")<p>This volume is public ${volume.publicAccess()}. People without a grant can reach files in it.</p></div>
     @endif
     <dl class="tiles">
-      <div><dt>Size</dt><dd>${Words.bytes(usage.bytes())}<small>${volume.quota().bytes() > 0 ? Words.percent(usage.bytes(), volume.quota().bytes()) + "% of its quota of " + Words.bytes(volume.quota().bytes()) : "No quota"}</small></dd></div>
-      <div><dt>Entries</dt><dd>${Words.number(usage.entries())}<small>${volume.quota().entries() > 0 ? "of at most " + Words.number(volume.quota().entries()) : "Files, objects and keys"}</small></dd></div>
+      <div><dt>Size</dt><dd>${Words.bytes(usage.bytes())}<small>${volume.quota().bytes() > 0 ? Words.percent(usage.bytes() + usage.keptBytes(), volume.quota().bytes()) + "% of its quota of " + Words.bytes(volume.quota().bytes()) + (usage.keptBytes() > 0 ? ", with kept versions" : "") : "No quota"}</small></dd></div>
+      <div><dt>Entries</dt><dd>${Words.number(usage.entries())}<small>${volume.quota().entries() > 0 ? (usage.keptVersions() > 0 ? "and " + Words.count(usage.keptVersions(), "kept version") + " " : "") + "of at most " + Words.number(volume.quota().entries()) : "Files, objects and keys"}</small></dd></div>
       <div><dt>${volume.redundancy().codedBytes() > 0 ? "Before copies and parity" : "On each replica"}</dt><dd>${Words.bytes(usage.storedBytes())}<small>${usage.coldBytes() > 0 ? "and " + Words.bytes(usage.coldBytes()) + " in a cold store" : usage.borrowedBytes() > 0 ? "and " + Words.bytes(usage.borrowedBytes()) + " shared with its source" : "With snapshots and history"}</small></dd></div>
       <div><dt>Saved</dt><dd>${Words.percent(usage.savedBytes(), usage.bytes())}%<small>${volume.compression().equals("none") ? volume.deduplication() ? Words.bytes(usage.savedBytes()) + " by deduplication" : "Compression is off" : Words.bytes(usage.savedBytes()) + " by " + volume.compression() + (volume.deduplication() ? " and deduplication" : "")}</small></dd></div>
     </dl>

@@ -21,6 +21,7 @@ import io.moorage.api.errors.Problem;
 import io.moorage.api.feed.Notifications;
 import io.moorage.api.feed.WebhookDelivery;
 import io.moorage.api.feed.WebhookRights;
+import io.moorage.api.feed.WebhookSymptoms;
 import io.moorage.api.findings.FindingMetrics;
 import io.moorage.api.findings.HealthSurvey;
 import io.moorage.api.http.AuditLog;
@@ -179,6 +180,7 @@ public final class ApiServer implements AutoCloseable {
                 resources,
                 this::certificates,
                 () -> Optional.ofNullable(traffic.overview().growth()),
+                () -> WebhookSymptoms.find(volumes),
                 InstantSource.system());
         findings = new FindingMetrics(plane, survey, registry);
         routes = RestRoutes.of(

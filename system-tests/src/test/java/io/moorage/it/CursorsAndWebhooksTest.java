@@ -115,6 +115,21 @@ class CursorsAndWebhooksTest {
     }
 
     @Test
+    void aWebhookThatKeepsFailingIsAFindingUntilItIsDeleted() throws Exception {
+        String hook = "{\"url\":\"http://127.0.0.1:" + second.port() + "/kv/v/x\",\"prefix\":\"failing/\",\"secret\":\""
+                + SECRET + "\"}";
+        assertThat(rest.send("PUT", "/changes/v/webhooks/failing", hook).statusCode())
+                .isEqualTo(201);
+        rest.send("PUT", "/kv/v/failing/x", "x");
+        await().atMost(Duration.ofMinutes(2))
+                .untilAsserted(() -> assertThat(RestClient.text(rest.send("GET", "/storage/health", null)))
+                        .contains("WebhookFailing", "Webhook/v/failing"));
+        rest.send("DELETE", "/changes/v/webhooks/failing", null);
+        await().untilAsserted(() -> assertThat(RestClient.text(rest.send("GET", "/storage/health", null)))
+                .doesNotContain("WebhookFailing"));
+    }
+
+    @Test
     void webhookGetsSignedEventsInOrderDespiteFailedDeliveriesAndAStoppedServer() throws Exception {
         List<String> keys = new CopyOnWriteArrayList<>();
         List<String> forged = new CopyOnWriteArrayList<>();

@@ -44,6 +44,7 @@ final class WireScenario {
             "ruleWarnings",
             "s3.cors-origins",
             "keptVersions",
+            "keptBytes",
             "kept",
             "epoch",
             "verifiedAt",

@@ -22,7 +22,7 @@ public enum FindingKind {
     VOLUME_FULL(
             Severity.CRITICAL,
             "VolumeFull",
-            "Delete files and their kept versions, or raise the quota with `moorage volume set` or in the Volume."),
+            "Delete files, their kept versions and unfinished uploads, or raise the quota with `moorage volume set` or in the Volume."),
     VOLUME_READ_ONLY(
             Severity.CRITICAL,
             "MoorageWritesWillStop",
@@ -56,7 +56,7 @@ public enum FindingKind {
     VOLUME_NEARLY_FULL(
             Severity.WARNING,
             "VolumeFull",
-            "Delete files and their kept versions, or raise the quota before writes are refused."),
+            "Delete files, their kept versions and unfinished uploads, or raise the quota before writes are refused."),
     SPACE_LOW(Severity.WARNING, "MoorageSpaceLow", "Add space before writes are refused."),
     REPLICAS_LOST(
             Severity.WARNING,

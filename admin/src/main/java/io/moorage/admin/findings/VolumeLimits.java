@@ -22,11 +22,16 @@ public record VolumeLimits(Volume volume) {
         return volume.getUsage().getLogicalBytes() + volume.getUsage().getKeptBytes();
     }
 
+    /** Returns the entries that count for the quota, including noncurrent versions and delete markers. */
+    public long usedEntries() {
+        return volume.getUsage().getEntries() + volume.getUsage().getKeptVersions();
+    }
+
     /** Returns VolumeFull or VolumeNearlyFull; empty if there is room. */
     public Optional<Symptom> space() {
         long maxBytes = volume.getSpec().getQuotaBytes();
         long maxEntries = volume.getSpec().getQuotaEntries();
-        long entries = volume.getUsage().getEntries();
+        long entries = usedEntries();
         // The messages name no usage, because each change of a condition is written to Kubernetes at once.
         String bytesQuota = "its quota of " + ByteSize.format(maxBytes);
         String entriesQuota = "its quota of " + maxEntries + " entries";

@@ -111,7 +111,8 @@ final class VolumeJson {
                 usage.getExtents(),
                 volume.getOutdatedExtents(),
                 usage.getHistoryEntries(),
-                usage.getKeptVersions());
+                usage.getKeptVersions(),
+                usage.getKeptBytes());
     }
 
     private static VolumeInfo.Status status(ManagedVolume status, @Nullable List<Finding> findings) {

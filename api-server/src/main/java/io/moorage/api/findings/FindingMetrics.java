@@ -49,8 +49,8 @@ public final class FindingMetrics {
                         "moorage.volume.used.bytes",
                         "Bytes that count for the quota; for the 500 fullest or largest volumes"),
                 FindingMetrics::usedBytes,
-                gauge(registry, "moorage.volume.used.entries", "Entries of a volume"),
-                volume -> volume.getUsage().getEntries());
+                gauge(registry, "moorage.volume.used.entries", "Entries and kept versions, which count for the quota"),
+                volume -> new VolumeLimits(volume).usedEntries());
         quotas = Map.of(
                 gauge(
                         registry,
@@ -87,7 +87,7 @@ public final class FindingMetrics {
     private static double fullness(Volume volume) {
         return Math.max(
                 share(usedBytes(volume), volume.getSpec().getQuotaBytes()),
-                share(volume.getUsage().getEntries(), volume.getSpec().getQuotaEntries()));
+                share(new VolumeLimits(volume).usedEntries(), volume.getSpec().getQuotaEntries()));
     }
 
     private static double share(long used, long quota) {

@@ -38,6 +38,9 @@ public final class HealthSurvey {
 
     private static final Duration SOURCE_WAIT = Duration.ofSeconds(2);
 
+    /** Short, because this source hangs in every outage. */
+    private static final Duration WEBHOOKS_WAIT = Duration.ofMillis(300);
+
     /** As for the alert MoorageDiskFillsUp. */
     private static final Duration FULL_WITHIN = Duration.ofDays(4);
 
@@ -45,7 +48,7 @@ public final class HealthSurvey {
 
     /** The messages of these resources can name files and grants, which the role Viewer does not reveal. */
     private static final List<String> FOR_ADMINISTRATORS =
-            List.of("Backup/", "ScheduledBackup/", "Restore/", "StorageUser/");
+            List.of("Backup/", "ScheduledBackup/", "Restore/", "StorageUser/", "Webhook/");
 
     private final ControlPlane plane;
     private final ReportedState reported;
@@ -54,12 +57,14 @@ public final class HealthSurvey {
     private final InstantSource clock;
     private final BoundedQuery<List<Symptom>> resources;
     private final BoundedQuery<List<Symptom>> jobs;
+    private final BoundedQuery<List<Symptom>> webhooks;
 
     public HealthSurvey(
             ControlPlane plane,
             ReportedState reported,
             Supplier<List<TlsIdentity>> certificates,
             Supplier<Optional<Growth>> growth,
+            Supplier<List<Symptom>> webhooks,
             InstantSource clock) {
         this.plane = plane;
         this.reported = reported;
@@ -68,6 +73,7 @@ public final class HealthSurvey {
         this.clock = clock;
         this.resources = new BoundedQuery<>(reported::symptoms, SOURCE_WAIT, System::nanoTime);
         this.jobs = new BoundedQuery<>(this::askMover, SOURCE_WAIT, System::nanoTime);
+        this.webhooks = new BoundedQuery<>(webhooks, WEBHOOKS_WAIT, System::nanoTime);
     }
 
     /** Returns all findings, the worst first. */
@@ -118,6 +124,8 @@ public final class HealthSurvey {
                 .get()
                 .orElseGet(() ->
                         List.of(FindingKind.STATE_UNKNOWN.of("Kubernetes has not listed the resources in time"))));
+        // Their records are in a volume, which has its own finding if it does not answer.
+        webhooks.get().ifPresent(found::addAll);
         forecast().filter(any -> seen.cluster().fullNodes().isEmpty()).ifPresent(found::add);
         if (found.stream()
                 .anyMatch(each -> each.kind() == FindingKind.REPLICAS_LOST || each.kind() == FindingKind.NO_LEADER)) {

@@ -38,10 +38,13 @@ final class ConditionSymptoms {
             "Cloning",
             "CarryingOver",
             "Rewriting",
-            "FirstCopy",
-            "CatchingUp",
-            "Demoted",
-            "Resyncing");
+            "Demoted");
+
+    /** Reasons of a copy at a second site that is not complete yet, and may never be. */
+    private static final Set<String> COPYING = Set.of("FirstCopy", "CatchingUp", "Resyncing");
+
+    /** As for the alert MoorageReplicationUnhealthy. */
+    private static final Duration COPY_PATIENCE = Duration.ofMinutes(30);
 
     /** Reasons of steps that normally take seconds. */
     private static final Set<String> BRIEF =
@@ -58,6 +61,8 @@ final class ConditionSymptoms {
                         Moorage.PROGRESSING.equals(each.getType()) && isTrue(each) && HARMLESS.contains(reason(each)));
         return conditions.stream()
                 .filter(ConditionSymptoms::isBad)
+                .filter(each ->
+                        !COPYING.contains(reason(each)) || isOlder(each.getLastTransitionTime(), COPY_PATIENCE, now))
                 .filter(each -> !BRIEF.contains(reason(each))
                         || (!isAtWork && isOlder(each.getLastTransitionTime(), PATIENCE, now)))
                 .map(each -> of(resource, each.getType(), reason(each), Strings.nullToEmpty(each.getMessage())))

@@ -51,7 +51,12 @@ final class SimulatedSources implements ReportedState {
     private final ControlPlane plane =
             Reflection.newProxy(ControlPlane.class, (proxy, method, arguments) -> answer(method.getName()));
     final HealthSurvey survey = new HealthSurvey(
-            plane, this, () -> certificates, () -> Optional.of(new Growth(bytesPerDay, "")), InstantSource.system());
+            plane,
+            this,
+            () -> certificates,
+            () -> Optional.of(new Growth(bytesPerDay, "")),
+            List::of,
+            InstantSource.system());
 
     private Object answer(String method) {
         return switch (method) {

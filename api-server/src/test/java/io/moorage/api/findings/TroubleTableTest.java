@@ -47,7 +47,10 @@ class TroubleTableTest {
                 });
             case VOLUME_LOCKED -> List.of(s -> s.condition("Volume", "Ready", "False", "KeyUnavailable"));
             case VOLUME_FULL ->
-                List.of(s -> s.stored.getUsageBuilder().setLogicalBytes(500).setKeptBytes(495));
+                List.of(s -> s.stored.getUsageBuilder().setLogicalBytes(500).setKeptBytes(495), s -> {
+                    s.stored.getSpecBuilder().setQuotaEntries(2);
+                    s.stored.getUsageBuilder().setEntries(1).setKeptVersions(2);
+                });
             case VOLUME_READ_ONLY ->
                 List.of(
                         s -> s.stored.getReplicationBuilder().getLeaseBuilder().setDurationMs(1),
@@ -87,6 +90,9 @@ class TroubleTableTest {
             case REPLICATION_UNHEALTHY ->
                 List.of(
                         s -> s.condition("Volume", "Replicating", "False", "SendFailed"),
+                        s -> s.condition("Volume", "Replicating", "False", "FirstCopy"),
+                        s -> s.condition("Volume", "Replicating", "False", "CatchingUp"),
+                        s -> s.condition("Volume", "Replicating", "False", "Resyncing"),
                         s -> s.status("Volume", "replication: {unsentKeys: [k]}"),
                         s -> s.status("Volume", "replication: {differingObjects: 1}"));
             case REPLICATION_BEHIND ->

@@ -179,6 +179,7 @@ public record VolumeInfo(
      * @param borrowedBytes what the source of a clone stores for it
      * @param outdatedExtents extents that wait to be rewritten in another form
      * @param keptVersions noncurrent versions and delete markers, which count for the quota like entries
+     * @param keptBytes the sizes of those versions, which count for the quota too
      */
     public record Usage(
             long entries,
@@ -189,7 +190,32 @@ public record VolumeInfo(
             long extents,
             long outdatedExtents,
             long historyEntries,
-            long keptVersions) {
+            long keptVersions,
+            long keptBytes) {
+        /** For a volume whose noncurrent versions hold no bytes. */
+        public Usage(
+                long entries,
+                long bytes,
+                long storedBytes,
+                long coldBytes,
+                long borrowedBytes,
+                long extents,
+                long outdatedExtents,
+                long historyEntries,
+                long keptVersions) {
+            this(
+                    entries,
+                    bytes,
+                    storedBytes,
+                    coldBytes,
+                    borrowedBytes,
+                    extents,
+                    outdatedExtents,
+                    historyEntries,
+                    keptVersions,
+                    0);
+        }
+
         /** For a volume without noncurrent versions. */
         public Usage(
                 long entries,
