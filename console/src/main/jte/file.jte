@@ -96,13 +96,13 @@
     @endif
   </div>
   @if(facts != null && file.isPresent())
-    @template.parts.dialog(id = "share", title = "Share by link", action = file.href("share"), submit = "Create link", content = @`
+    @template.parts.dialog(id = "share", title = "Share by link", action = file.href("share", "version", facts.version()), submit = "Create link", content = @`
       @if(visit.principal().signIn().usedToken())
         <p>Anyone with the link can download this file as it is now, until the link expires. Signing out does not end the link, nor does blocking your account at your sign-in provider.</p>
-        <p>To end it earlier, change, rename or delete the file, or have an administrator suspend you in Moorage.</p>
+        <p>To end it earlier, change, rename or delete the file, or have an administrator suspend you in Moorage. The link works again if the same content returns under this name.</p>
       @else
         <p>Anyone with the link can download this file, including later changes, until the link expires. Signing out does not end the link.</p>
-        <p>To end it earlier, rename or delete the file, or have an administrator revoke your access key.</p>
+        <p>To end it earlier, have an administrator revoke your access key. If you rename or delete the file, the link gives the next file of this name.</p>
       @endif
       <label>Expires after<select name="seconds"><option value="3600">1 hour</option><option value="86400" selected>1 day</option><option value="604800">7 days</option></select></label>
     `)

@@ -35,7 +35,7 @@
                 <td class="number wide-only">${Words.number(usage.entries())}</td>
                 <td class="number">${Words.bytes(usage.bytes())}</td>
                 <td class="number wide-only">${Words.percent(usage.savedBytes(), usage.bytes())}%</td>
-                <td class="wide-only">@if(volume.quota().bytes() > 0)${Words.percent(usage.bytes(), volume.quota().bytes())}% of ${Words.bytes(volume.quota().bytes())}@else<span class="muted">None</span>@endif</td>
+                <td class="wide-only">@if(volume.quota().bytes() > 0)${Words.percent(usage.bytes() + usage.keptBytes(), volume.quota().bytes())}% of ${Words.bytes(volume.quota().bytes())}@else<span class="muted">None</span>@endif</td>
                 <td class="wide-only">@if(volume.historyWindowSeconds() > 0)${Words.span(volume.historyWindowSeconds())}@else<span class="muted">None</span>@endif</td>
                 <td><a id="files-${volume.name()}" href="${Href.to("files", "volume", volume.name())}">Files</a></td>
               </tr>
@@ -57,7 +57,7 @@
                 <button type="button" id="back-${volume.name()}" hx-post="${Href.to("volume-bring-back", "volume", volume.name(), "keySecret", volume.encryption() == null || volume.encryption().keySecret() == null ? "" : volume.encryption().keySecret())}">@template.parts.icon("undo")Bring back</button>
                 <button type="button" id="open-erase-${volume.name()}" class="danger" data-open="erase-${volume.name()}">Delete data</button>
               </div>
-              @template.parts.deleteDialog("erase-" + volume.name(), "the data for good", volume.name(), Href.to("volume-erase", "volume", volume.name()), "This deletes its files, snapshots and history at once. Only a backup can bring them back.")
+              @template.parts.deleteDialog("erase-" + volume.name(), "the data for good", volume.name(), Href.to("volume-erase", "volume", volume.name(), "shown", VolumesPage.deletedState(page.deleted(), volume.name())), "This deletes its files, snapshots and history at once. Only a backup can bring them back.")
             @endif
           </div>
         @endfor

@@ -30,7 +30,7 @@
       @endif
       <div class="account" data-user="${visit.principal().personId()}">
         <span title="${visit.principal().credential()}"><strong>${visit.principal().name()}</strong><small>${BuildVersion.CURRENT}</small></span>
-        <button type="button" id="sign-out" class="quiet" hx-post="sign-out" aria-label="Sign out" title="Sign out">@template.parts.icon("exit")</button>
+        <button type="button" id="sign-out" class="quiet" hx-post="sign-out" data-issuer="${visit.signOutUrl()}" aria-label="Sign out" title="Sign out">@template.parts.icon("exit")</button>
       </div>
     </header>
     <main id="main">

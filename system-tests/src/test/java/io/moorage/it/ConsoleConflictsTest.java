@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Every form of the console saves against the state that its page showed. A new action fails here until it has a case or a reason. */
 @ExtendWith(S3Fixture.class)
 class ConsoleConflictsTest {
-    private static final List<String> CHANGE_NO_DATA = List.of("sign-out", "share", "selection-download");
+    private static final List<String> CHANGE_NO_DATA = List.of("sign-out", "selection-download");
 
     private static final List<String> ONLY_CREATE = List.of(
             "volume-create",
@@ -47,8 +47,10 @@ class ConsoleConflictsTest {
             "node-add");
 
     /** Their pages show names, not versions. An upload asks before it replaces, and a restore keeps the former state in a snapshot. */
-    private static final List<String> ACT_ON_NAMES =
-            List.of("upload", "restore", "selection-delete", "node-maintain", "volume-erase");
+    private static final List<String> ACT_ON_NAMES = List.of("upload", "restore", "selection-delete", "node-maintain");
+
+    /** Only an operator lists deleted volumes, so ConsoleJourneys tests the second. */
+    private static final List<String> HAVE_OWN_TESTS = List.of("share", "volume-erase");
 
     private static final String FILE = "file?volume=@&path=a";
     private static final String RULES = "rules?volume=@";
@@ -204,10 +206,14 @@ class ConsoleConflictsTest {
                         .filter(route ->
                                 route.guard() == Guard.LOGIN && route.method().equals("POST"))
                         .map(ConsoleRoute::name))
-                .containsExactlyInAnyOrderElementsOf(
-                        Stream.of(forms().map(FormCase::route).toList(), CHANGE_NO_DATA, ONLY_CREATE, ACT_ON_NAMES)
-                                .flatMap(List::stream)
-                                .toList());
+                .containsExactlyInAnyOrderElementsOf(Stream.of(
+                                forms().map(FormCase::route).toList(),
+                                CHANGE_NO_DATA,
+                                ONLY_CREATE,
+                                ACT_ON_NAMES,
+                                HAVE_OWN_TESTS)
+                        .flatMap(List::stream)
+                        .toList());
     }
 
     @ParameterizedTest
@@ -226,6 +232,21 @@ class ConsoleConflictsTest {
             assertThat(refusal.body()).contains("changed");
             assertThat(open(form, scene)).isEqualTo(fresh);
             assertStatus(fresh.submit(2), 200);
+        }
+    }
+
+    @Test
+    void aPersonSharesOnlyTheContentThatThePageShowed() throws Exception {
+        FormCase form = new FormCase("share", FILE, "seconds=60");
+        try (ConsoleScene scene = prepare("stale-", form);
+                StaffIssuer issuer = new StaffIssuer()) {
+            scene.administer(
+                    "PATCH", "/storage/users/" + scene.volume, "{'subjects': [{'kind': 'Group', 'name': 'sharers'}]}");
+            Login ann = issuer.signIn(List.of("sharers"));
+            OpenedForm stale = open(form, scene);
+            scene.put("a");
+            assertStatus(send(ann, "POST", stale.url, form.typed), 409);
+            assertStatus(send(ann, "POST", open(form, scene).url, form.typed), 200);
         }
     }
 

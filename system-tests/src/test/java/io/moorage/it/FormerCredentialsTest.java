@@ -100,6 +100,10 @@ class FormerCredentialsTest {
             // An idle server seldom looks for webhooks, so each round sends it a request.
             await().atMost(Duration.ofSeconds(90))
                     .until(() -> !WayOut.isPaused(admin, NAME, "hook") && received.containsKey("hook"));
+            await().untilAsserted(() -> assertThat(
+                            send("GET", "/storage/health", "", "Authorization", TestUsers.basic(TestUsers.ADMIN))
+                                    .body())
+                    .contains("webhook hook is from an earlier release"));
             S3Fixture.users().delete(NAME);
             addUser();
             await().atMost(Duration.ofSeconds(90)).until(() -> WayOut.isPaused(admin, NAME, "hook"));

@@ -158,6 +158,19 @@ class LeaversProperties {
     }
 
     @Example
+    void theAuditLineOfARefusedLinkNamesItsKey() throws Exception {
+        List<String> lines = new CopyOnWriteArrayList<>();
+        AutoCloseable listening = AuditLines.collect(lines);
+        try (listening;
+                LeaverScene scene = new LeaverScene(issuer, 1, false, 0, true)) {
+            scene.credentials.workingAfter(() -> scene.apply(Revocation.SUSPEND, 0));
+            await().untilAsserted(() -> assertThat(lines)
+                    .anyMatch(
+                            line -> line.matches(".*\"credential\":\"access key .*/console/shared.*\"status\":403.*")));
+        }
+    }
+
+    @Example
     void eachAuditLineNamesThePerson() throws Exception {
         List<String> lines = new CopyOnWriteArrayList<>();
         AutoCloseable listening = AuditLines.collect(lines);

@@ -8,6 +8,7 @@ import io.moorage.api.security.ConditionKeys;
 import io.moorage.api.security.Principal;
 import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.api.security.token.SignIns;
+import io.moorage.api.users.Users.Subject;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.protocol.v1.Consistency;
@@ -87,7 +88,7 @@ public final class WebhookRights {
                                 + "): give an owner the grant and exempt that user from each Deny, or create the webhook anew as a user who may");
     }
 
-    /** Returns one sentence for each webhook that may not deliver, for the status of the cluster. */
+    /** Returns one sentence for each webhook that may not deliver or does not know its person, for the status of the cluster. */
     public List<String> paused() {
         Map<String, NotificationTarget> targets = read(NotificationTarget.RECORDS, NotificationTarget.class);
         List<String> paused = new ArrayList<>();
@@ -95,13 +96,25 @@ public final class WebhookRights {
             String[] path = name.split("/", 3);
             Optional<NotificationTarget> receiver =
                     webhook.receiver(target -> Optional.ofNullable(targets.get(target)));
-            if (receiver.isPresent() && Webhook.volumeOf(name, volumes).isPresent()) {
-                refusal(ofOwners(webhook, receiver.get().url()), webhook, path[0])
-                        .ifPresent(why -> paused.add(
-                                "volume " + path[0] + ": webhook " + path[2] + " delivers nothing, because " + why));
+            if (Webhook.volumeOf(name, volumes).isPresent()) {
+                receiver.map(target -> refusal(ofOwners(webhook, target.url()), webhook, path[0]))
+                        .orElse(Optional.of("its notification target does not exist"))
+                        .map(why -> "delivers nothing, because " + why)
+                        .or(() -> findMissingPerson(webhook))
+                        .ifPresent(state -> paused.add("volume " + path[0] + ": webhook " + path[2] + " " + state));
             }
         });
         return paused;
+    }
+
+    private Optional<String> findMissingPerson(Webhook webhook) {
+        boolean mayBeOfPerson = principalOf(webhook).users().stream()
+                .flatMap(user -> user.subjects().stream())
+                .anyMatch(subject -> subject.kind() != Subject.Kind.SERVICE_ACCOUNT);
+        return mayBeOfPerson && authorOf(webhook).signIn().name().isEmpty()
+                ? Optional.of(
+                        "is from an earlier release, and may outlast the access of the person who made it; create it anew")
+                : Optional.empty();
     }
 
     private <T> Map<String, T> read(String prefix, Class<T> type) {

@@ -198,7 +198,10 @@ public final class AuditLog {
         SignIn signIn = principal.isAnonymous() ? details.refused : principal.signIn();
         appendField(json, "person", signIn.usedToken() ? signIn.name() : principal.name(), maxBytes);
         appendIfPresent(json, "issuer", signIn.issuer(), maxBytes);
-        appendField(json, "credential", principal.credential(), maxBytes);
+        boolean isRefusedKey =
+                principal.isAnonymous() && !signIn.usedToken() && !signIn.name().isEmpty();
+        appendField(
+                json, "credential", isRefusedKey ? "access key " + signIn.name() : principal.credential(), maxBytes);
         appendField(json, "address", exchange.client().address(), maxBytes);
         appendField(json, "action", line.action, maxBytes);
         appendField(json, "path", line.path, maxBytes);

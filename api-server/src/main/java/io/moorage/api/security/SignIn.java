@@ -22,15 +22,29 @@ import org.jspecify.annotations.NullMarked;
  * @param subjects those of the token that a StorageUser listed, and its other groups unless they are too many; none for an access key
  * @param trust the settings of the issuer under which the token was accepted
  * @param users the incarnations of the users that were signed in
+ * @param ownUsers those of them that listed the person by name
  */
 @NullMarked
 public record SignIn(
-        String name, String issuer, String secretDigest, List<Subject> subjects, String trust, List<String> users) {
+        String name,
+        String issuer,
+        String secretDigest,
+        List<Subject> subjects,
+        String trust,
+        List<String> users,
+        List<String> ownUsers) {
     public static final SignIn NONE = ofKeyId("", List.of());
 
     public SignIn {
         trust = Objects.requireNonNullElse(trust, "");
         users = Objects.requireNonNullElse(users, List.of());
+        ownUsers = Objects.requireNonNullElse(ownUsers, List.of());
+    }
+
+    /** For a sign-in without users that list the person by name. */
+    public SignIn(
+            String name, String issuer, String secretDigest, List<Subject> subjects, String trust, List<String> users) {
+        this(name, issuer, secretDigest, subjects, trust, users, List.of());
     }
 
     public static SignIn of(AccessKey key) {

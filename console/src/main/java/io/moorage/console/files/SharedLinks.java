@@ -11,6 +11,7 @@ import io.moorage.console.signin.Logins;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.Outcome;
 import io.moorage.console.web.ShellLine;
+import io.moorage.console.web.ShownState;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
 import java.io.IOException;
@@ -66,6 +67,13 @@ public final class SharedLinks {
                 ? new SharedFile(
                         person, file.volume(), file.path(), etag(visit.api().call(head(visit, file))))
                 : new SharedFile(logins.login(visit).orElseThrow().origin(), file.volume(), file.path(), "");
+        String shown = visit.param("version");
+        // This follows the reading of the ETag, so that no write falls between the two.
+        if (person.usedToken()
+                && !shown.isEmpty()
+                && !shown.equals(FileFacts.get(visit, file).version())) {
+            throw ShownState.conflict("the file");
+        }
         String purpose = person.usedToken() ? PURPOSE_WITH_ETAG : PURPOSE;
         String link = Href.to("shared", "token", logins.seal(purpose, shared, Duration.ofSeconds(seconds)));
         return Outcome.done(

@@ -60,6 +60,8 @@ public final class Logins {
                 && actAs(visit, login.get().origin(), Principal.CONSOLE);
         if (isValid) {
             visit.setCsrfToken(login.orElseThrow().csrfToken());
+            // The ID token stays out of pages.
+            visit.setSignOutUrl(login.orElseThrow().signOutUrl().replaceFirst("id_token_hint=[^&]*&?", ""));
         }
         return isValid;
     }

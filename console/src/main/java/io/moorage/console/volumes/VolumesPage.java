@@ -22,9 +22,21 @@ public record VolumesPage(Slice<VolumeInfo> volumes, List<VolumeInfo> deleted) {
     public static void show(Visit visit) throws IOException {
         visit.render(
                 "volumes",
-                new VolumesPage(
-                        Slice.of(visit, VolumeFacts.all(visit), VolumeInfo::name),
-                        visit.api().items("/storage/volumes?deleted=true", VolumeInfo.class)));
+                new VolumesPage(Slice.of(visit, VolumeFacts.all(visit), VolumeInfo::name), listDeleted(visit)));
+    }
+
+    private static List<VolumeInfo> listDeleted(Visit visit) throws IOException {
+        return visit.api().items("/storage/volumes?deleted=true", VolumeInfo.class);
+    }
+
+    /** Returns the {@link ShownState} of the data that deleted volumes of one name have left. The reason has the time when it expires. */
+    public static String deletedState(List<VolumeInfo> deleted, String name) {
+        return ShownState.of(deleted.stream()
+                .filter(volume -> volume.name().equals(name))
+                .map(volume -> ShownState.of(
+                        volume.group(), volume.usage(), volume.status().reason()))
+                .sorted()
+                .toList());
     }
 
     public static Outcome create(Visit visit) throws IOException {
@@ -91,6 +103,7 @@ public record VolumesPage(Slice<VolumeInfo> volumes, List<VolumeInfo> deleted) {
     public static Outcome erase(Visit visit) throws IOException {
         String name = visit.required("volume");
         visit.confirm(name);
+        ShownState.check(visit, "the deleted volume", deletedState(listDeleted(visit), name));
         // The same request would delete a volume that was brought back since the page was shown.
         if (visit.api().find(visit.api().request("GET", Href.volume(name))).isPresent()) {
             throw new Problem(

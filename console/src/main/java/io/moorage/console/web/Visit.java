@@ -32,6 +32,7 @@ public final class Visit {
 
     private FormFields fields = new FormFields();
     private String csrfToken = "";
+    private String signOutUrl = "";
     private @Nullable Outcome outcome;
     private boolean waitsForRateLimits;
 
@@ -81,6 +82,15 @@ public final class Visit {
 
     public void setCsrfToken(String token) {
         csrfToken = token;
+    }
+
+    /** Returns the issuer's page for signing out, which the browser needs once the login has expired; "" if there is none. */
+    public String signOutUrl() {
+        return signOutUrl;
+    }
+
+    public void setSignOutUrl(String url) {
+        signOutUrl = url;
     }
 
     /** Returns what the action before this page has done; null if there was none. */

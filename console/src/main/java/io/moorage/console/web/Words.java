@@ -39,12 +39,13 @@ public final class Words {
     }
 
     private static String appearance(String text) {
-        String visible = name(text).replaceAll("[\\p{Cf}\\p{InVariationSelectors}]", "");
+        String visible =
+                name(text).replaceAll("[\\p{Cf}\\p{InVariationSelectors}\\p{InVariationSelectorsSupplement}]", "");
         return Normalizer.normalize(visible, Normalizer.Form.NFKC)
                 .replaceAll("\\p{Z}+", " ")
                 .replaceAll("[\\p{Pd}\\u2212]", "-")
-                .replaceAll("[\\u2018\\u2019\\u02bc]", "'")
-                .replaceAll("[\\u201c\\u201d]", "\"")
+                .replaceAll("[\\u2018-\\u201b\\u02bc]", "'")
+                .replaceAll("[\\u201c-\\u201f]", "\"")
                 .strip();
     }
 

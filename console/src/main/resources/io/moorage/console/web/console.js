@@ -162,7 +162,8 @@ const Console = (() => {
     if (adoptLogin(xhr) && csrfToken() !== formerToken) {
       setTimeout(() => source.tagName === 'FORM' ? source.requestSubmit() : source.click());
     } else if (hasLoginEnded(xhr) && (source.id === 'sign-out' || (source.id === 'live' && !hasWork))) {
-      location.assign(signInUrl());
+      isSigningOut = source.id === 'sign-out';
+      location.assign(source.dataset.issuer || signInUrl());
     } else {
       showError(source, xhr);
     }

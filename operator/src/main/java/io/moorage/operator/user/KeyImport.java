@@ -4,7 +4,9 @@ import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.ImportedKeys;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageUser;
+import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.user.KeySecret.AccessKeyPair;
 import io.moorage.protocol.config.UserText;
 import java.util.Base64;
@@ -28,7 +30,13 @@ final class KeyImport {
     /** Returns empty if the user's key is to be random: nothing is imported, or a rotation has replaced the imported key. */
     static Optional<AccessKeyPair> read(StorageUser user, KubernetesClient kubernetes) throws UnusableImportException {
         Reference source = user.getSpec().importKeyFrom();
-        if (source == null || (user.getStatus() != null && user.getStatus().rotation() != null)) {
+        // A restored user has no status, but keeps its annotations.
+        boolean isRevoked = CustomResources.annotations(user)
+                .getOrDefault(Moorage.ROTATE_ANNOTATION, "")
+                .startsWith(Moorage.REVOKE_PREFIX);
+        if (source == null
+                || isRevoked
+                || (user.getStatus() != null && user.getStatus().rotation() != null)) {
             return Optional.empty();
         }
         String namespace = user.getMetadata().getNamespace();

@@ -337,6 +337,14 @@ class StorageUserReconcilerTest {
     }
 
     @Test
+    void doesNotImportARevokedKey() {
+        ready(spec -> spec.importKeyFrom(new Reference("former")), "False KeyNotImported");
+        annotate("revoke-1");
+        awaitReady("True KeysInSecret");
+        assertThat(value("u", "accessKeyId")).startsWith("MOOR");
+    }
+
+    @Test
     void importsAKeyOnceAndUntilItIsRotated() {
         ready(spec -> spec.importKeyFrom(new Reference("former")), "False KeyNotImported");
         kubernetes.create(new SecretBuilder()

@@ -12,6 +12,7 @@ import com.microsoft.playwright.options.FilePayload;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -125,6 +126,28 @@ class ConsoleJourneys {
         }
         await().ignoreExceptions()
                 .untilAsserted(() -> assertThat(get("reports", "q1.txt")).hasSize(400_000));
+    }
+
+    @Test
+    void onlyTheDeletedDataThatThePageShowedIsErased() throws Exception {
+        try (Tab stale = site.admin("volumes");
+                Tab fresh = site.admin("volumes")) {
+            for (Tab tab : List.of(stale, fresh)) {
+                site.send("POST", "/storage/volumes?wait=60s", "{\"name\": \"scratch\"}");
+                String entries = tab == stale ? "1 entry" : "2 entries";
+                put("scratch", tab == stale ? "a" : "b", "content");
+                site.send("DELETE", "/storage/volumes/scratch/resource", "");
+                await().pollInSameThread()
+                        .atMost(Duration.ofMinutes(2))
+                        .until(() -> tab.open("volumes").page.content().contains(entries));
+                tab.page.click("#open-erase-scratch");
+                tab.page.fill("dialog[open] [name=confirm]", "scratch");
+            }
+            stale.page.press("dialog[open] [name=confirm]", "Enter");
+            stale.shows("dialog[open] .error", "has changed");
+            fresh.page.press("dialog[open] [name=confirm]", "Enter");
+            fresh.reports("The data of scratch is deleted");
+        }
     }
 
     @Test

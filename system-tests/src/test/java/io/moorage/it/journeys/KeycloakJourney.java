@@ -3,6 +3,7 @@ package io.moorage.it.journeys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.microsoft.playwright.BrowserContext;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.testkit.FreePorts;
 import io.moorage.testkit.TestCertificates;
@@ -11,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -80,6 +82,16 @@ class KeycloakJourney {
 
         tab.follow("Overview").signOutDuringARefresh().shows("body", "You are logged out");
         tab.open("").press(button).shows("h1", "Sign in to your account");
+
+        tab.fill("Username", "ann")
+                .fill("Password", "ann-password")
+                .press("Sign In")
+                .shows(".account", "ann");
+        tab.open("files?volume=photos")
+                .page
+                .context()
+                .clearCookies(new BrowserContext.ClearCookiesOptions().setName(Pattern.compile("^moorage-")));
+        tab.press("Sign out").shows("body", "Do you want to log out?");
     }
 
     private Process start(TestCertificates authority, String console, Path log) throws IOException {

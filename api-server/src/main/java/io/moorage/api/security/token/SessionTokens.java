@@ -18,6 +18,7 @@ import io.moorage.client.form.ClusterKeys;
 import io.moorage.protocol.Hashes;
 import io.moorage.sdk.model.Wire;
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.text.ParseException;
@@ -168,7 +169,9 @@ public final class SessionTokens {
                 new JWEHeader.Builder(JWEAlgorithm.DIR, EncryptionMethod.A256GCM)
                         .keyID(keyId)
                         .compressionAlgorithm(
-                                claims.toString().length() > MAX_PLAIN_CLAIMS_LENGTH ? CompressionAlgorithm.DEF : null)
+                                claims.toString().getBytes(StandardCharsets.UTF_8).length > MAX_PLAIN_CLAIMS_LENGTH
+                                        ? CompressionAlgorithm.DEF
+                                        : null)
                         .build(),
                 claims);
         try {

@@ -7,6 +7,7 @@ import io.moorage.api.security.token.TokenVerifier.OidcIssuer;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.Subject;
 import io.moorage.api.users.Users.User;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class SignIns {
-    /** A person may be in hundreds of groups, which no cookie holds. Limits the characters of their names together. */
+    /** A person may be in hundreds of groups, which no cookie holds. Limits the bytes of their names together. */
     private static final int MAX_KEPT_GROUPS_LENGTH = 1000;
 
     private final Users users;
@@ -106,7 +107,9 @@ public final class SignIns {
         boolean mayBeSuspended = named.stream()
                 .anyMatch(user -> user.suspended()
                         && user.subjects().stream().anyMatch(subject -> subject.kind() == Subject.Kind.USER));
-        if (acting.isEmpty() || mayBeSuspended) {
+        boolean hasLostUser = signIn.users().stream()
+                .anyMatch(user -> !user.isEmpty() && !incarnations(named).contains(user));
+        if (acting.isEmpty() || mayBeSuspended || hasLostUser) {
             throw InvalidTokenException.invalid(
                     "its user is suspended, deleted, or replaced by another of the same name");
         }
@@ -158,7 +161,8 @@ public final class SignIns {
         boolean knowsUsers = !signIn.users().isEmpty();
         List<User> acting = acting(signIn, listing);
         boolean hasLostOwnUser =
-                signIn.subjects().contains(person) && own.stream().noneMatch(signIn::includes);
+                (signIn.subjects().contains(person) && own.stream().noneMatch(signIn::includes))
+                        || !incarnations(own).containsAll(signIn.ownUsers());
         if (isResumed && (acting.isEmpty() || hasLostOwnUser)) {
             throw InvalidTokenException.refused(
                     signIn,
@@ -177,19 +181,21 @@ public final class SignIns {
                                     : ""));
         }
         return Principal.of(
-                knowsUsers ? signIn : withUsers(signIn, acting, listing),
+                knowsUsers ? signIn : withUsers(signIn, acting, listing, own),
                 "token of " + signIn.name() + " by " + signIn.issuer(),
                 acting,
                 listing);
     }
 
     /** Keeps the listed subjects. Keeps the other groups too if they fit, so that a Deny for a later user of one binds the person. */
-    private static SignIn withUsers(SignIn signIn, List<User> acting, List<User> listing) {
+    private static SignIn withUsers(SignIn signIn, List<User> acting, List<User> listing, List<User> own) {
         List<Subject> groups = signIn.subjects().stream()
                 .filter(subject -> subject.kind() == Subject.Kind.GROUP)
                 .toList();
-        boolean groupsFit =
-                groups.stream().mapToInt(group -> group.name().length()).sum() <= MAX_KEPT_GROUPS_LENGTH;
+        boolean groupsFit = groups.stream()
+                        .mapToInt(group -> group.name().getBytes(StandardCharsets.UTF_8).length)
+                        .sum()
+                <= MAX_KEPT_GROUPS_LENGTH;
         Stream<Subject> listed = listing.stream()
                 .flatMap(user -> user.subjects().stream())
                 .filter(subject -> signIn.subjects().contains(subject)
@@ -202,7 +208,12 @@ public final class SignIns {
                         .distinct()
                         .toList(),
                 signIn.trust(),
-                acting.stream().map(User::incarnation).toList());
+                incarnations(acting),
+                incarnations(own));
+    }
+
+    private static List<String> incarnations(List<User> some) {
+        return some.stream().map(User::incarnation).toList();
     }
 
     private static List<User> acting(SignIn signIn, List<User> candidates) {

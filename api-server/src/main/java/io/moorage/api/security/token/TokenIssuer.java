@@ -174,7 +174,7 @@ final class TokenIssuer {
                         : "the token needs the audience '" + audience + "' (claim aud)");
     }
 
-    private static InvalidTokenException wrongIssuer() {
+    static InvalidTokenException wrongIssuer() {
         return InvalidTokenException.invalid("the token's issuer (claim iss) is neither this Kubernetes cluster nor one"
                 + " of the issuers in spec.api.oidc of the StorageCluster");
     }

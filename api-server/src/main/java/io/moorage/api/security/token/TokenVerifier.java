@@ -3,6 +3,7 @@ package io.moorage.api.security.token;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.moorage.api.users.Users.Subject;
+import io.moorage.client.MoorageException;
 import java.io.IOException;
 import java.text.ParseException;
 import java.time.Instant;
@@ -138,7 +139,7 @@ public final class TokenVerifier {
     /**
      * Verifies signature, issuer, audience and times of a token.
      *
-     * @throws io.moorage.client.MoorageException UNAVAILABLE if the keys of the issuer are not known and cannot be fetched
+     * @throws MoorageException UNAVAILABLE if the keys of the issuer are not known and cannot be fetched
      */
     public Identity verify(String token) throws InvalidTokenException {
         if (token.length() > MAX_TOKEN_LENGTH) {
@@ -148,7 +149,7 @@ public final class TokenVerifier {
             SignedJWT jwt = SignedJWT.parse(token);
             Optional<OidcIssuer> issuer = issuer(configured.get(), jwt.getJWTClaimsSet());
             if (issuer.isEmpty()) {
-                return serviceAccount(kubernetes.verify(jwt));
+                return serviceAccount(verifyByKubernetes(jwt));
             }
             JWTClaimsSet claims = verify(issuer.get(), jwt);
             // Signing out puts such a token into a URL, and so into the browser's history.
@@ -159,6 +160,20 @@ public final class TokenVerifier {
             return user(issuer.get(), claims);
         } catch (ParseException e) {
             throw InvalidTokenException.invalid("the token is not a signed JWT, or one of its claims has a wrong type");
+        }
+    }
+
+    private JWTClaimsSet verifyByKubernetes(SignedJWT token) throws InvalidTokenException, ParseException {
+        try {
+            return kubernetes.verify(token);
+        } catch (MoorageException e) {
+            if (SERVICE_ACCOUNT
+                    .matcher(String.valueOf(token.getJWTClaimsSet().getSubject()))
+                    .matches()) {
+                throw e;
+            }
+            // No key of Kubernetes could make this token valid, and a local cluster has none.
+            throw TokenIssuer.wrongIssuer();
         }
     }
 

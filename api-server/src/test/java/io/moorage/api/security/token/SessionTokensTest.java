@@ -202,6 +202,39 @@ class SessionTokensTest {
         assertThatThrownBy(() -> signIns.resume(former)).isInstanceOf(InvalidTokenException.class);
     }
 
+    @Test
+    void aSessionAndAnEarlierWebhookEndWithAnyUserThatListsThePerson() throws Exception {
+        List<Subject> bob = List.of(new Subject(Subject.Kind.USER, "bob"));
+        User team = user("team", false, bob);
+        users.put(team);
+        users.put(user("bob", false, bob));
+        SignIns signIns = new SignIns(users, List::of);
+        List<String> owners = List.of("bob", "team", "deleted-before-the-upgrade");
+        SignIn webhook = signIns.ofPresentUsers(owners);
+        IssuedSession issued = tokens.issue(team, "laptop", signIn("bob", bob).signIn(), HOUR);
+        assertThat(verify(issued)).isEqualTo(issued.session());
+        assertThat(signIns.resumeLasting(webhook, owners, Instant.MAX).users()).hasSize(2);
+
+        users.delete("bob");
+
+        refuse(issued, "has ended");
+        assertThatThrownBy(() -> signIns.resumeLasting(webhook, owners, Instant.MAX))
+                .isInstanceOf(InvalidTokenException.class);
+    }
+
+    @Test
+    void groupsInAnyScriptFitIntoACookie() throws Exception {
+        List<Subject> groups = IntStream.range(0, 40)
+                .mapToObj(i -> new Subject(Subject.Kind.GROUP, "営業部".repeat(10) + i))
+                .toList();
+        User staff = user("staff", false, groups.subList(0, 1));
+        users.put(staff);
+        for (int count = 1; count <= groups.size(); count++) {
+            SignIn ken = signIn("ken", groups.subList(0, count)).signIn();
+            assertThat(tokens.issue(staff, "laptop", ken, HOUR).token()).hasSizeLessThan(3000);
+        }
+    }
+
     private void refuse(IssuedSession issued, String message) {
         assertThatThrownBy(() -> verify(issued))
                 .isInstanceOf(InvalidTokenException.class)

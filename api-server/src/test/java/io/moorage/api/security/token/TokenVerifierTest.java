@@ -78,6 +78,15 @@ class TokenVerifierTest {
     }
 
     @Test
+    void aPersonOfAnUnknownIssuerIsRefusedWithoutTheKeysOfKubernetes() {
+        kubernetesIsDown = true;
+        assertThatThrownBy(() ->
+                        new TokenVerifier(List::of, this::kubernetes).verify(people.token("ann", CLIENT, Map.of())))
+                .isInstanceOf(InvalidTokenException.class)
+                .hasMessageContaining("spec.api.oidc");
+    }
+
+    @Test
     void userAndGroupsOfAnIssuer() throws Exception {
         Identity ann =
                 verifier.verify(people.token("ann", CLIENT, Map.of("groups", List.of("staff", "system:masters"))));
