@@ -88,7 +88,7 @@ k patch storagecluster/main --type json --patch '[{"op":"remove","path":"/spec/g
   {"op":"replace","path":"/spec/nodes","value":1}]' >/dev/null
 is_refused() { message storagecluster/main Degraded | grep 'set spec.nodes to at least 3'; }
 wait_for 60 "the scale-down is refused" is_refused
-k delete statefulset/main-node --cascade orphan >/dev/null
+k delete statefulset/main-node --cascade=orphan >/dev/null
 wait_for 60 "the StatefulSet is recreated" k get statefulset/main-node
 equal "replicas of the StatefulSet" "$(get statefulset/main-node '{.spec.replicas}')" 3
 uids | diff "$work/before" - >&2 || die "pods were removed"
