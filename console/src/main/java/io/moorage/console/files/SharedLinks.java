@@ -68,7 +68,7 @@ public final class SharedLinks {
                         person, file.volume(), file.path(), etag(visit.api().call(head(visit, file))))
                 : new SharedFile(logins.login(visit).orElseThrow().origin(), file.volume(), file.path(), "");
         String shown = visit.param("version");
-        // This follows the reading of the ETag, so that no write falls between the two.
+        // Comparing the version after reading the ETag proves that the ETag belongs to the shown version.
         if (person.usedToken()
                 && !shown.isEmpty()
                 && !shown.equals(FileFacts.get(visit, file).version())) {

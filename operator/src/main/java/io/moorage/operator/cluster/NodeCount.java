@@ -191,8 +191,7 @@ record NodeCount(int replicas, Set<String> leaving, Optional<String> refused) {
         String stays = "storage node " + name
                 + " stays, because it has never answered, and the content of its disk is unknown; start it";
         if (!creationTime(disk.get()).isAfter(creationTime(cluster))) {
-            // The disk of an earlier cluster may have the only replica of a group, which would be created anew without
-            // it.
+            // An earlier cluster may have left the only replica of a group there.
             return Optional.of(stays + ". If its disk is lost, or was drained earlier, delete its pod and the claim "
                     + Names.claim(name));
         }

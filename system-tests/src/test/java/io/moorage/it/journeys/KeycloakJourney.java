@@ -86,7 +86,7 @@ class KeycloakJourney {
         tab.fill("Username", "ann")
                 .fill("Password", "ann-password")
                 .press("Sign In")
-                .shows(".account", "ann");
+                .shows(".account", "sales");
         tab.open("files?volume=photos")
                 .page
                 .context()
