@@ -48,11 +48,12 @@ final class FakeOperator implements AutoCloseable {
         executor.scheduleWithFixedDelay(this::round, 0, 50, TimeUnit.MILLISECONDS);
     }
 
-    void setPaused(boolean value) {
+    /** Returns when no round is running. */
+    synchronized void setPaused(boolean value) {
         paused.set(value);
     }
 
-    private void round() {
+    private synchronized void round() {
         if (paused.get()) {
             return;
         }

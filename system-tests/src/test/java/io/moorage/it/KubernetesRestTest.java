@@ -530,6 +530,11 @@ class KubernetesRestTest {
         assertStatus(rest.send("PATCH", "/storage/volumes/labelled", "{\"labels\":{\"team\":\"b\"}}"), 200);
         assertThat(resource("labelled").getMetadata().getLabels())
                 .isEqualTo(Map.of("team", "b", "app.kubernetes.io/instance", "release"));
+        for (int i = 0; i < 50; i++) {
+            JsonNode answer =
+                    json(rest.send("PATCH", "/storage/volumes/labelled", "{\"labels\":{\"team\":\"t" + i + "\"}}"));
+            assertThat(answer.at("/labels/team").asText()).isEqualTo("t" + i);
+        }
     }
 
     @Test

@@ -110,6 +110,23 @@ class KubernetesUsersTest {
     }
 
     @Test
+    void aChangeThatThisServerHasNotSeenIsNoSuccess() {
+        try (MockKubernetes kubernetes = new MockKubernetes();
+                KubernetesClient client = kubernetes.client()) {
+            user(client, "ann", "local", Instant.now());
+            KubernetesUsers users = new KubernetesUsers(new KubernetesConnection(client, NAMESPACE, "local"));
+            try (users) {
+                users.start();
+                await().atMost(Duration.ofSeconds(60))
+                        .ignoreExceptions()
+                        .until(() -> users.byName("ann").isPresent());
+            }
+            assertThatThrownBy(() -> users.update("ann", new RateLimits.Update(Optional.of(1L), Optional.empty())))
+                    .hasMessageContaining("keeps its former rights");
+        }
+    }
+
+    @Test
     void concurrentRequestsShareOneReadOfTheSecret() throws Exception {
         ExecutorService threads = Executors.newCachedThreadPool();
         try (MockKubernetes kubernetes = new MockKubernetes();

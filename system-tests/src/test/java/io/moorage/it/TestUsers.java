@@ -85,8 +85,22 @@ public final class TestUsers implements Users {
                 .orElseThrow(
                         () -> new MoorageException(ErrorCode.ERROR_CODE_NOT_FOUND, "there is no user '" + name + "'"));
         change.check().accept(user);
-        return keys.compute(user.accessKeyId(), (id, key) -> new AccessKey(id, key.secret(), change.applyTo(user)))
+        return keys.compute(user.accessKeyId(), (id, key) -> new AccessKey(id, key.secret(), changed(user, change)))
                 .user();
+    }
+
+    private static User changed(User user, UserChange change) {
+        return new User(
+                user.name(),
+                user.accessKeyId(),
+                change.suspended().orElse(user.suspended()),
+                change.clusterRole().orElse(user.clusterRole()),
+                change.grants().orElse(user.grants()),
+                change.subjects().orElse(user.subjects()),
+                user.created(),
+                change.rateLimits().applyTo(user.rateLimits()),
+                user.incarnation(),
+                user.keysRevoked());
     }
 
     private AccessKey limit(AccessKey key, RateLimits limits) {

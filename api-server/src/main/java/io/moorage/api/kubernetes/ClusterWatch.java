@@ -32,6 +32,8 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,6 +46,10 @@ final class ClusterWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterWatch.class);
     private static final int FORBIDDEN = 403;
     private static final int QUERIES_PER_SECOND = 20;
+
+    /** How long a request waits for the event of its own change, so that the next request to this server sees that change. */
+    private static final Duration EVENT_WAIT = Duration.ofSeconds(3);
+
     /** Nodes to query while their number is not known. Their groups' members name the others. */
     private static final int FIRST_NODES = 3;
 
@@ -375,6 +381,42 @@ final class ClusterWatch implements AutoCloseable {
                 LOG.info("the Kubernetes API answers again");
             }
         }
+    }
+
+    /** Waits briefly for a StorageCluster that this server has written. The annotation of autoscaling changes no generation. */
+    void awaitSeen(StorageCluster written) {
+        awaitSeen(written, this::cluster, DesiredNodes::of);
+    }
+
+    /** Waits briefly for a Volume that this server has written. Labels change no generation. */
+    void awaitSeen(Volume written) {
+        awaitSeen(written, () -> volume(written.getMetadata().getName()), VolumeResources::labels);
+    }
+
+    private <T extends HasMetadata> void awaitSeen(T written, Supplier<Optional<T>> watched, Function<T, ?> metadata) {
+        long generation = written.getMetadata().getGeneration();
+        await(
+                () -> watched.get()
+                        .filter(seen -> seen.getMetadata()
+                                .getUid()
+                                .equals(written.getMetadata().getUid()))
+                        .filter(seen -> seen.getMetadata().getGeneration() == generation
+                                ? metadata.apply(seen).equals(metadata.apply(written))
+                                : seen.getMetadata().getGeneration() > generation)
+                        .isPresent(),
+                EVENT_WAIT);
+    }
+
+    /** Waits briefly until a Volume that this server has deleted is gone, or marked for deletion. */
+    void awaitWithdrawn(Volume deleted) {
+        String name = deleted.getMetadata().getName();
+        forgetQuery(name);
+        await(
+                () -> volume(name)
+                        .filter(seen ->
+                                VolumeResources.sameObject(seen, deleted) && !VolumeResources.isBeingDeleted(seen))
+                        .isEmpty(),
+                EVENT_WAIT);
     }
 
     /** Waits until a condition holds, and evaluates it at every change. @return whether it holds */

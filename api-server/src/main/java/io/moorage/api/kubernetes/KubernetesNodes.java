@@ -16,7 +16,6 @@ import io.moorage.crds.StorageNodes;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -37,8 +36,6 @@ import java.util.stream.IntStream;
  */
 final class KubernetesNodes {
     private static final String MAINTENANCE = "/spec/maintenance";
-    /** How long to wait for the event of a change that this server has made. */
-    private static final Duration WATCH_DELAY = Duration.ofSeconds(2);
 
     private final KubernetesConnection kubernetes;
     private final ClusterWatch watch;
@@ -65,7 +62,10 @@ final class KubernetesNodes {
     }
 
     private List<ManagedNode> all(Optional<StorageCluster> cluster) {
-        ClusterSnapshot snapshot = live.snapshot();
+        return all(cluster, live.snapshot());
+    }
+
+    private List<ManagedNode> all(Optional<StorageCluster> cluster, ClusterSnapshot snapshot) {
         return snapshot.nodes().stream()
                 .map(view -> status(cluster, view, snapshot))
                 .toList();
@@ -149,27 +149,33 @@ final class KubernetesNodes {
     }
 
     ManagedNode cordon(String node) {
-        return maintain(node, present -> present.or(() -> Optional.of(MaintenanceMode.CORDON)));
+        return maintain(node, cluster -> maintenance(cluster, node).or(() -> Optional.of(MaintenanceMode.CORDON)));
     }
 
     ManagedNode maintain(String node, ControlPlane.Maintenance maintenance) {
-        Optional<MaintenanceMode> mode = switch (maintenance) {
-            case NONE -> Optional.empty();
-            case CORDON -> Optional.of(MaintenanceMode.CORDON);
-            case DRAIN -> {
-                if (get(node).isEmpty()) {
-                    throw notFound(node);
-                }
-                checkOthersCanHoldReplicas("drained", Set.of(node));
-                yield Optional.of(MaintenanceMode.DRAIN);
-            }
+        return switch (maintenance) {
+            case NONE -> maintain(node, cluster -> Optional.empty());
+            case CORDON -> maintain(node, cluster -> Optional.of(MaintenanceMode.CORDON));
+            case DRAIN -> drain(node);
         };
-        return maintain(node, present -> mode);
     }
 
-    /** @param change past participle, for the message */
-    private void checkOthersCanHoldReplicas(String change, Set<String> leaving) {
-        List<ManagedNode> nodes = all();
+    private ManagedNode drain(String node) {
+        // Waiting for a silent node between the read and the patch would let the operator's writes win every attempt.
+        ClusterSnapshot snapshot = live.snapshot();
+        return maintain(node, cluster -> {
+            checkOthersCanHoldReplicas(cluster, snapshot, "drained", Set.of(node));
+            return Optional.of(MaintenanceMode.DRAIN);
+        });
+    }
+
+    /**
+     * @param cluster the version that will be patched, because the watched one may lack the latest drain
+     * @param change past participle, for the message
+     */
+    private void checkOthersCanHoldReplicas(
+            StorageCluster cluster, ClusterSnapshot snapshot, String change, Set<String> leaving) {
+        List<ManagedNode> nodes = all(Optional.of(cluster), snapshot);
         // Counts by the members that other nodes report: a node may leave because it does not answer.
         int replicas = nodes.stream()
                 .flatMap(status -> status.view().replicas().stream())
@@ -200,7 +206,7 @@ final class KubernetesNodes {
         return member.getNodeId().startsWith(node + ".");
     }
 
-    private ManagedNode maintain(String node, Function<Optional<MaintenanceMode>, Optional<MaintenanceMode>> change) {
+    private ManagedNode maintain(String node, Function<StorageCluster, Optional<MaintenanceMode>> change) {
         StorageCluster changed = patcher.patch(
                 resource(),
                 "patch storagecluster '" + kubernetes.cluster() + "' (spec.maintenance)",
@@ -209,11 +215,12 @@ final class KubernetesNodes {
                         throw notFound(node);
                     }
                     Optional<MaintenanceMode> present = maintenance(cluster, node);
-                    Optional<MaintenanceMode> desired = change.apply(present);
+                    Optional<MaintenanceMode> desired = change.apply(cluster);
                     JsonPatch patch = new JsonPatch(cluster);
                     return desired.equals(present) ? patch : patch.set(MAINTENANCE, entries(cluster, node, desired));
                 },
                 this::noCluster);
+        watch.awaitSeen(changed);
         return get(Optional.of(changed), node).orElseThrow(() -> notFound(node));
     }
 
@@ -261,6 +268,7 @@ final class KubernetesNodes {
     /** Changes spec.nodes, and drops the choice of autoscaling, which would still count if spec.nodes kept its value. */
     private Scaling setNodes(ToIntFunction<StorageCluster> count) {
         int[] before = {0};
+        ClusterSnapshot snapshot = live.snapshot();
         StorageCluster changed = patcher.patch(
                 resource(),
                 "patch storagecluster '" + kubernetes.cluster() + "' (spec.nodes)",
@@ -272,6 +280,8 @@ final class KubernetesNodes {
                     }
                     if (after < before[0]) {
                         checkOthersCanHoldReplicas(
+                                cluster,
+                                snapshot,
                                 "removed",
                                 IntStream.range(after, before[0])
                                         .mapToObj(ordinal -> name(cluster, ordinal))
@@ -284,14 +294,8 @@ final class KubernetesNodes {
                     return after == before[0] ? patch : patch.set("/spec/nodes", after);
                 },
                 this::noCluster);
-        int after = DesiredNodes.of(changed);
-        // A request that follows this one must see the change.
-        watch.await(
-                () -> watch.cluster()
-                        .filter(cluster -> DesiredNodes.of(cluster) == after)
-                        .isPresent(),
-                WATCH_DELAY);
-        return new Scaling(changed, after < before[0]);
+        watch.awaitSeen(changed);
+        return new Scaling(changed, DesiredNodes.of(changed) < before[0]);
     }
 
     private String scaleCommand(String count) {

@@ -52,7 +52,6 @@ import org.jspecify.annotations.Nullable;
 final class KubernetesResources implements ResourceAccess {
     private static final int MAX_BACKUPS = 10;
     private static final long BACKUPS_MAX_AGE_SECONDS = 10;
-    private static final Duration WATCH_WAIT = Duration.ofSeconds(3);
     private static final String REPLICATING = "Replicating";
 
     private record Backups(List<Backup> made, List<ScheduledBackup> schedules, String problem) {}
@@ -169,12 +168,7 @@ final class KubernetesResources implements ResourceAccess {
             }
             return patcher.patchStrictly(resource, new JsonPatch(volume).set("/spec", spec));
         });
-        watch.await(
-                () -> watch.volume(name)
-                        .filter(seen -> seen.getMetadata().getGeneration()
-                                < patched.getMetadata().getGeneration())
-                        .isEmpty(),
-                WATCH_WAIT);
+        watch.awaitSeen(patched);
     }
 
     @Override
@@ -185,13 +179,7 @@ final class KubernetesResources implements ResourceAccess {
                     .delete();
             return volume;
         });
-        watch.forgetQuery(name);
-        watch.await(
-                () -> watch.volume(name)
-                        .filter(seen ->
-                                VolumeResources.sameObject(seen, deleted) && !VolumeResources.isBeingDeleted(seen))
-                        .isEmpty(),
-                WATCH_WAIT);
+        watch.awaitWithdrawn(deleted);
     }
 
     private Volume change(String name, String verb, BiFunction<Resource<Volume>, Volume, Volume> attempt) {

@@ -435,26 +435,20 @@ public final class KubernetesUsers implements Users, AutoCloseable {
 
     @Override
     public User update(String name, UserChange change) {
-        User changed = patch(name, user -> {
+        StorageUser changed = patch(name, user -> {
             change.check().accept(user(user));
             return UserSpecs.patch(user, change);
         });
         // Lets the next request to this server see the change. Other servers follow within MAX_AGE.
-        long end = System.nanoTime() + MAX_AGE.toNanos();
-        while (byName(name)
-                        .filter(seen -> !change.applyTo(seen).equals(seen) && !seen.equals(changed))
-                        .isPresent()
-                && System.nanoTime() - end < 0) {
-            Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(20));
-        }
+        awaitUnwatched(changed, changed.getMetadata().getGeneration(), "is changed, but keeps its former rights");
         fresh.invalidateAll();
-        return changed;
+        return user(changed);
     }
 
     @Override
     public AccessKey rotateKey(String name, boolean revokesFormer) {
-        String formerId =
-                patch(name, user -> UserSpecs.rotation(user, revokesFormer)).accessKeyId();
+        String formerId = user(patch(name, user -> UserSpecs.rotation(user, revokesFormer)))
+                .accessKeyId();
         try {
             return awaitKeys(name, "changed", formerId);
         } catch (KubernetesClientException e) {
@@ -464,12 +458,12 @@ public final class KubernetesUsers implements Users, AutoCloseable {
         }
     }
 
-    private User patch(String name, Function<StorageUser, ResourcePatcher.JsonPatch> change) {
+    private StorageUser patch(String name, Function<StorageUser, ResourcePatcher.JsonPatch> change) {
         Supplier<MoorageException> notFound = () -> notFound(name);
         if (byName(name).isEmpty()) {
             throw notFound.get();
         }
-        return user(new ResourcePatcher(errors).patch(resource(name), "patch user '" + name + "'", change, notFound));
+        return new ResourcePatcher(errors).patch(resource(name), "patch user '" + name + "'", change, notFound);
     }
 
     @Override
@@ -481,7 +475,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                 return false;
             }
             boolean existed = !resource(name).delete().isEmpty();
-            awaitUnwatched(user);
+            awaitUnwatched(user, Long.MAX_VALUE, "is deleted, but its keys work");
             fresh.invalidateAll();
             return existed;
         } catch (KubernetesClientException e) {
@@ -489,19 +483,20 @@ public final class KubernetesUsers implements Users, AutoCloseable {
         }
     }
 
-    /** Waits until this server refuses the keys of a deleted user, for at most {@link #SECRET_WAIT}. */
-    private void awaitUnwatched(StorageUser deleted) {
+    /** Waits until this server acts on no earlier generation of a user, for at most {@link #SECRET_WAIT}. */
+    private void awaitUnwatched(StorageUser written, long generation, String meanwhile) {
         long end = System.nanoTime() + SECRET_WAIT.toNanos();
         while (storageUsers().stream()
                 .anyMatch(user -> !user.isMarkedForDeletion()
                         && user.getMetadata()
                                 .getUid()
-                                .equals(deleted.getMetadata().getUid()))) {
+                                .equals(written.getMetadata().getUid())
+                        && user.getMetadata().getGeneration() < generation)) {
             if (System.nanoTime() - end > 0) {
                 throw new MoorageException(
                         ErrorCode.ERROR_CODE_UNAVAILABLE,
-                        "StorageUser '" + deleted.getMetadata().getName() + "' is deleted, but its keys work until"
-                                + " Kubernetes has notified this server",
+                        "StorageUser '" + written.getMetadata().getName() + "' " + meanwhile
+                                + " until Kubernetes has notified this server",
                         0,
                         true,
                         Duration.ofSeconds(1),

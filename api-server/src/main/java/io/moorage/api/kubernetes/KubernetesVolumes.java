@@ -478,6 +478,7 @@ final class KubernetesVolumes implements VolumeSettings {
     /** Waits until the volume meets the condition, and returns its state then, or at the end of the wait. */
     private Volume await(Volume there, Predicate<Volume> condition, long end) {
         String name = there.getMetadata().getName();
+        watch.awaitSeen(there);
         watch.await(() -> current(name, there).filter(condition).isPresent(), ClusterWatch.timeLeft(end));
         return current(name, there).orElse(there);
     }

@@ -67,7 +67,7 @@ final class VolumeDeletion {
                             .delete();
                     return volume;
                 });
-        watch.forgetQuery(name);
+        watch.awaitWithdrawn(deleted);
         Optional<Volume> left = awaitGone(name, deleted, end);
         live.invalidate();
         return left;

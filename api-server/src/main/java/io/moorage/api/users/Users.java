@@ -238,21 +238,7 @@ public interface Users {
             Optional<List<Subject>> subjects,
             Optional<Boolean> suspended,
             RateLimits.Update rateLimits,
-            Consumer<User> check) {
-        public User applyTo(User user) {
-            return new User(
-                    user.name(),
-                    user.accessKeyId(),
-                    suspended.orElse(user.suspended()),
-                    clusterRole.orElse(user.clusterRole()),
-                    grants.orElse(user.grants()),
-                    subjects.orElse(user.subjects()),
-                    user.created(),
-                    rateLimits.applyTo(user.rateLimits()),
-                    user.incarnation(),
-                    user.keysRevoked());
-        }
-    }
+            Consumer<User> check) {}
 
     /**
      * Changes a user.
