@@ -43,7 +43,8 @@ record DiskReplacement(PersistentVolumeClaim claim, Pod pod, String message) {
             return Optional.empty();
         }
         return cluster.getStatus().nodes().stream()
-                .filter(node -> node.silentSince() != null)
+                // A node without an id has never answered, so its disk may hold groups that the operator does not know.
+                .filter(node -> node.silentSince() != null && node.id() != null)
                 .filter(node -> isLost(node, cluster, snapshot, now) || wasEmptied(node, cluster, snapshot))
                 .flatMap(node -> of(node, pods, claims, now).stream())
                 .findFirst();
@@ -60,11 +61,8 @@ record DiskReplacement(PersistentVolumeClaim claim, Pod pod, String message) {
                         .isAfter(now);
     }
 
-    /** A node without an id has never answered, so its disk may hold groups that the operator does not know. */
     private static boolean wasEmptied(NodeStatus node, StorageCluster cluster, ClusterSnapshot snapshot) {
-        return MachineDrains.deletesDisks(cluster)
-                && node.id() != null
-                && MachineDrains.isUnused(node.name(), snapshot);
+        return MachineDrains.deletesDisks(cluster) && MachineDrains.isUnused(node.name(), snapshot);
     }
 
     private static Optional<DiskReplacement> of(

@@ -7,6 +7,7 @@ import io.moorage.crds.ImportedKeys;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageUser;
 import io.moorage.operator.common.CustomResources;
+import io.moorage.operator.common.Origin;
 import io.moorage.operator.user.KeySecret.AccessKeyPair;
 import io.moorage.protocol.config.UserText;
 import java.util.Base64;
@@ -27,15 +28,24 @@ final class KeyImport {
 
     private KeyImport() {}
 
+    /** Whether the latest rotation that was requested ends all former keys at once. */
+    static boolean isRevoked(StorageUser user) {
+        return CustomResources.annotations(user)
+                .getOrDefault(Moorage.ROTATE_ANNOTATION, "")
+                .startsWith(Moorage.REVOKE_PREFIX);
+    }
+
     /** Returns empty if the user's key is to be random: nothing is imported, or a rotation has replaced the imported key. */
     static Optional<AccessKeyPair> read(StorageUser user, KubernetesClient kubernetes) throws UnusableImportException {
         Reference source = user.getSpec().importKeyFrom();
         // A restored user has no status, but keeps its annotations.
-        boolean isRevoked = CustomResources.annotations(user)
-                .getOrDefault(Moorage.ROTATE_ANNOTATION, "")
-                .startsWith(Moorage.REVOKE_PREFIX);
+        boolean wasRotated = Origin.isRestored(user)
+                && !CustomResources.annotations(user)
+                        .getOrDefault(Moorage.ROTATE_ANNOTATION, "")
+                        .isEmpty();
         if (source == null
-                || isRevoked
+                || wasRotated
+                || isRevoked(user)
                 || (user.getStatus() != null && user.getStatus().rotation() != null)) {
             return Optional.empty();
         }

@@ -282,9 +282,7 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                         .map(StorageUserStatus::revocationTime)
                         .map(Instant::parse))
                 .orElse(Instant.EPOCH);
-        if (!CustomResources.annotations(user)
-                .getOrDefault(Moorage.ROTATE_ANNOTATION, "")
-                .startsWith(Moorage.REVOKE_PREFIX)) {
+        if (!KeyImport.isRevoked(user)) {
             return last;
         }
         return now.isAfter(last) ? now : last.plusSeconds(1);

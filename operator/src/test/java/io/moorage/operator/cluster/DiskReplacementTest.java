@@ -76,6 +76,12 @@ class DiskReplacementTest {
     }
 
     @Test
+    void keepsDiskOfNodeThatNeverAnswered() {
+        id = null;
+        assertThat(isReplaced(unschedulable, claim, Duration.ofDays(1))).isFalse();
+    }
+
+    @Test
     void doesNotGiveUpTheReplacement() {
         assertThat(isReplaced(unschedulable, claim(SILENT_SINCE.plusSeconds(3600)), Duration.ofDays(1)))
                 .isFalse();

@@ -20,6 +20,7 @@ import io.moorage.crds.StorageUserSpecBuilder;
 import io.moorage.operator.cluster.resources.ApiServerResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.Origin;
 import io.moorage.operator.testing.Kstatus;
 import io.moorage.operator.testing.TestKubernetes;
 import java.nio.charset.StandardCharsets;
@@ -342,6 +343,16 @@ class StorageUserReconcilerTest {
         annotate("revoke-1");
         awaitReady("True KeysInSecret");
         assertThat(value("u", "accessKeyId")).startsWith("MOOR");
+    }
+
+    @Test
+    void aRestoredUserDoesNotImportAKeyThatWasRotated() throws Exception {
+        ready(spec -> spec.importKeyFrom(new Reference("former")), "False KeyNotImported");
+        StorageUser restored = user();
+        restored.setStatus(null);
+        restored.getMetadata()
+                .setAnnotations(Map.of(Moorage.ROTATE_ANNOTATION, "one", Origin.ANNOTATION, "u/former-uid"));
+        assertThat(KeyImport.read(restored, kubernetes.client())).isEmpty();
     }
 
     @Test

@@ -199,8 +199,10 @@ record AuthorityState(
         if (validNext.isPresent()) {
             Optional<CertificateAuthority> former = validOwn(request, now).filter(own -> isSame(own, issuer));
             if (former.isPresent()) {
-                // The user has withdrawn the next CA before it issued anything.
-                return new AuthorityState(former.get(), Optional.empty(), retired, rotation);
+                // The user has withdrawn the next CA. It has issued certificates only if the issuer's key was lost.
+                return issuer.key().isEmpty()
+                        ? issuedBy(former.get(), rotation)
+                        : new AuthorityState(former.get(), Optional.empty(), retired, rotation);
             }
             Optional<CertificateAuthority> newer = validOwn(request, now).filter(own -> !isSame(own, validNext.get()));
             return newer.isPresent()
@@ -282,10 +284,20 @@ record AuthorityState(
         boolean isOurs = issuer.certificate().getSubjectX500Principal().equals(request.authorityName());
         boolean isOld = !now.isBefore(
                 issuer.certificate().getNotAfter().toInstant().minus(CertificateAuthority.LIFETIME.dividedBy(3)));
-        boolean isAsked = !request.rotation().isEmpty() && !rotation.equals(request.rotation());
-        return isOurs && !isOld && !isAsked
+        return isOurs && !isOld && !isRotationAsked(request)
                 ? Optional.empty()
                 : Optional.of(CertificateAuthority.create(request.authorityName(), now));
+    }
+
+    private boolean isRotationAsked(Request request) {
+        return !request.rotation().isEmpty() && !rotation.equals(request.rotation());
+    }
+
+    /** Whether the annotation asks to replace a CA that only its owner can replace. */
+    boolean refusesRotation(Request request) {
+        return isRotationAsked(request)
+                && request.ownAuthority().isPresent()
+                && request.own().filter(own -> !isSame(own, issuer)).isEmpty();
     }
 
     private static boolean isSame(CertificateAuthority one, CertificateAuthority other) {

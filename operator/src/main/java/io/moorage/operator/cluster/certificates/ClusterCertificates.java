@@ -188,6 +188,14 @@ public final class ClusterCertificates implements AutoCloseable {
         }
         Origin.record(cluster, kubernetes);
         plan.news().forEach(news -> events.normal(cluster, news.reason(), news.message()));
+        if (plan.state().get().refusesRotation(request)) {
+            events.warning(
+                    cluster,
+                    "CaNotRotated",
+                    "the annotation " + Moorage.ROTATE_CA_ANNOTATION
+                            + " cannot replace the CA of spec.tls.caSecretName; put a new CA into Secret "
+                            + request.ownAuthority().orElseThrow() + ", or remove the annotation");
+        }
         if (oneProcess.isEmpty()) {
             identities.update(cluster, plan.state().get(), now);
         }

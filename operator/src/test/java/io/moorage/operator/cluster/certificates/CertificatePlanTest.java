@@ -169,6 +169,33 @@ class CertificatePlanTest {
     }
 
     @Test
+    void aWithdrawnCaStaysTrustedWhilePodsMayHaveItsCertificates() {
+        CertificateAuthority own = CertificateAuthority.create(new X500Principal("CN=company"), now);
+        CertificateAuthority other = CertificateAuthority.create(new X500Principal("CN=other"), now);
+        AuthorityState withoutKey = new AuthorityState(
+                new CertificateAuthority(own.certificate(), Optional.empty()), Optional.of(other), List.of(), "");
+        AuthorityState withdrawn = withoutKey.advance(request("", Optional.of("own"), Optional.of(own)), true, now);
+        assertThat(withdrawn.issuing()).isEqualTo(own);
+        assertThat(withdrawn.retired()).containsExactly(other.certificate());
+    }
+
+    @Test
+    void aRotationOfTheOwnCaIsRefusedUntilItsSecretHasANewOne() {
+        CertificateAuthority own = CertificateAuthority.create(new X500Principal("CN=company"), now);
+        request = request("", Optional.of("own"), Optional.of(own));
+        assertThat(round().state().orElseThrow().refusesRotation(request)).isFalse();
+        request = request("1", Optional.of("own"), Optional.of(own));
+        assertThat(after(CertificatePlan.PROPAGATION).state().orElseThrow().refusesRotation(request))
+                .isTrue();
+        request = request(
+                "1", Optional.of("own"), Optional.of(CertificateAuthority.create(new X500Principal("CN=new"), now)));
+        for (int step = 0; step < 4; step++) {
+            assertThat(after(CertificatePlan.PROPAGATION).state().orElseThrow().refusesRotation(request))
+                    .isFalse();
+        }
+    }
+
+    @Test
     void usesAndFollowsOwnCa() {
         request = request("", Optional.of("own"), Optional.empty());
         assertThat(round().state()).isEmpty();
