@@ -34,6 +34,7 @@ class SupportBundleTest {
             Picked up JAVA_TOOL_OPTIONS: -Dx=hidden
             kept-line with hidden-5, https://hook.invalid/hidden, https://hook.invalid/api/hooks/hidden and https://store.invalid?sig=hidden
             http://id:hidden/hidden@store.invalid s3://bucket/p?sig=hidden https://hook.invalid:8443/h?to=a@b&sig=hidden
+            https://ann:hidden@hook.invalid/h?to=a@b&sig=hidden https://hook.invalid?to=a@b&sig=hidden http://ann:hidden?hidden@store.invalid
             Authorization: Bearer hidden0123456789abc AccountKey=hidden {"secretAccessKey":"hidden"}
             """;
 

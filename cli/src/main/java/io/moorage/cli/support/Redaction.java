@@ -39,6 +39,8 @@ final class Redaction {
 
     /** Group 1 of each pattern stays. */
     private static final List<Pattern> SECRET_TEXTS = Stream.of(
+                    // An '@' after a '?' may end a password or belong to the query, so the whole URL is removed.
+                    "(://)[^\\s\"?]*\\?[^\\s\"@]*@[^\\s\"]*",
                     "(://)(?:[^\\s/\":?\\[]+:(?!\\d+[/?])[^\\s\"]+|[^\\s/\"]+)(?=@)",
                     "(://[^\\s?\"]+\\?)[^\\s\"]+",
                     // The path of a webhook is often its password. Those of Kubernetes, of REST and of runbooks are
