@@ -7,7 +7,6 @@ import io.moorage.api.security.token.TokenVerifier.OidcIssuer;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.Subject;
 import io.moorage.api.users.Users.User;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +23,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class SignIns {
-    /** A person may be in hundreds of groups, which no cookie holds. Limits the bytes of their names together. */
+    /** A person may be in hundreds of groups, which no cookie holds. Limits the characters of their names together. */
     private static final int MAX_KEPT_GROUPS_LENGTH = 1000;
 
     private final Users users;
@@ -192,10 +191,8 @@ public final class SignIns {
         List<Subject> groups = signIn.subjects().stream()
                 .filter(subject -> subject.kind() == Subject.Kind.GROUP)
                 .toList();
-        boolean groupsFit = groups.stream()
-                        .mapToInt(group -> group.name().getBytes(StandardCharsets.UTF_8).length)
-                        .sum()
-                <= MAX_KEPT_GROUPS_LENGTH;
+        boolean groupsFit =
+                groups.stream().mapToInt(group -> group.name().length()).sum() <= MAX_KEPT_GROUPS_LENGTH;
         Stream<Subject> listed = listing.stream()
                 .flatMap(user -> user.subjects().stream())
                 .filter(subject -> signIn.subjects().contains(subject)

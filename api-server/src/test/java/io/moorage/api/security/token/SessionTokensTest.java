@@ -232,6 +232,8 @@ class SessionTokensTest {
         for (int count = 1; count <= groups.size(); count++) {
             SignIn ken = signIn("ken", groups.subList(0, count)).signIn();
             assertThat(tokens.issue(staff, "laptop", ken, HOUR).token()).hasSizeLessThan(3000);
+            // The names of 31 groups have 982 characters.
+            assertThat(ken.subjects()).containsAll(groups.subList(0, count <= 31 ? count : 1));
         }
     }
 
