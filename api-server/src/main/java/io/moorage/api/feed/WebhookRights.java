@@ -90,9 +90,10 @@ public final class WebhookRights {
 
     /** Returns one sentence for each webhook that may not deliver or does not know its person, for the status of the cluster. */
     public List<String> paused() {
-        Map<String, NotificationTarget> targets = read(NotificationTarget.RECORDS, NotificationTarget.class);
+        Map<String, NotificationTarget> targets =
+                readForStatus(volumes, NotificationTarget.RECORDS, NotificationTarget.class);
         List<String> paused = new ArrayList<>();
-        read(Webhook.RECORDS, Webhook.class).forEach((name, webhook) -> {
+        readForStatus(volumes, Webhook.RECORDS, Webhook.class).forEach((name, webhook) -> {
             String[] path = name.split("/", 3);
             Optional<NotificationTarget> receiver =
                     webhook.receiver(target -> Optional.ofNullable(targets.get(target)));
@@ -108,16 +109,18 @@ public final class WebhookRights {
     }
 
     private Optional<String> findMissingPerson(Webhook webhook) {
-        boolean mayBeOfPerson = principalOf(webhook).users().stream()
-                .flatMap(user -> user.subjects().stream())
-                .anyMatch(subject -> subject.kind() != Subject.Kind.SERVICE_ACCOUNT);
-        return mayBeOfPerson && authorOf(webhook).signIn().name().isEmpty()
+        boolean mayBeOfPerson = authorOf(webhook).signIn().name().isEmpty()
+                && principalOf(webhook).users().stream()
+                        .flatMap(user -> user.subjects().stream())
+                        .anyMatch(subject -> subject.kind() != Subject.Kind.SERVICE_ACCOUNT);
+        return mayBeOfPerson
                 ? Optional.of(
                         "is from an earlier release, and may outlast the access of the person who made it; create it anew")
                 : Optional.empty();
     }
 
-    private <T> Map<String, T> read(String prefix, Class<T> type) {
+    /** Reads records for the status of the cluster, which must not wait for a leader. */
+    static <T> Map<String, T> readForStatus(VolumeAccess volumes, String prefix, Class<T> type) {
         return new SystemRecords<>(volumes, prefix, type)
                 .readingWith(Consistency.CONSISTENCY_EVENTUAL, STATUS_DEADLINE)
                 .all("");

@@ -2,11 +2,8 @@ package io.moorage.api.feed;
 
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
-import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.client.MoorageException;
-import io.moorage.protocol.v1.Consistency;
-import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
@@ -16,16 +13,14 @@ public final class WebhookSymptoms {
     /** Fewer failures are usual while a receiver restarts. */
     private static final int MIN_FAILURES = 5;
 
-    private static final Duration DEADLINE = Duration.ofSeconds(2);
-
     private WebhookSymptoms() {}
 
     /** Returns none while the records cannot be read. The warnings of {@link WebhookRights#paused} report that. */
     public static List<Symptom> find(VolumeAccess volumes) {
-        SystemRecords<Webhook.Progress> records =
-                new SystemRecords<>(volumes, Webhook.Progress.RECORDS, Webhook.Progress.class);
         try {
-            return records.readingWith(Consistency.CONSISTENCY_EVENTUAL, DEADLINE).all("").entrySet().stream()
+            return WebhookRights.readForStatus(volumes, Webhook.Progress.RECORDS, Webhook.Progress.class)
+                    .entrySet()
+                    .stream()
                     .filter(each -> each.getValue().failures() >= MIN_FAILURES
                             && Webhook.volumeOf(each.getKey(), volumes).isPresent())
                     .map(each -> symptom(each.getKey(), each.getValue()))

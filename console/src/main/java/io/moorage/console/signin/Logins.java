@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -29,6 +30,7 @@ public final class Logins {
     static final Duration MAX_AGE = Duration.ofHours(12);
 
     private static final String PURPOSE = "console login";
+    private static final Pattern ID_TOKEN_HINT = Pattern.compile("id_token_hint=[^&]*&?");
 
     /** Browsers keep 4,096 bytes of a cookie. */
     private static final int MAX_COOKIE_CHARS = 3900;
@@ -61,7 +63,8 @@ public final class Logins {
         if (isValid) {
             visit.setCsrfToken(login.orElseThrow().csrfToken());
             // The ID token stays out of pages.
-            visit.setSignOutUrl(login.orElseThrow().signOutUrl().replaceFirst("id_token_hint=[^&]*&?", ""));
+            visit.setSignOutUrl(
+                    ID_TOKEN_HINT.matcher(login.orElseThrow().signOutUrl()).replaceFirst(""));
         }
         return isValid;
     }

@@ -4,6 +4,7 @@ import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import com.google.common.base.Strings;
 import com.google.common.net.InetAddresses;
+import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.http.BoundedRequest.HttpProxy;
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -11,8 +12,6 @@ import java.net.MalformedURLException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.URL;
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -126,8 +125,7 @@ public final class ProxyRules {
             // Unlike URI, URL finds a host with an underscore, such as a service of Docker Compose.
             URL proxy = new URI(value.contains("://") ? value : "http://" + value).toURL();
             if (proxy.getProtocol().equals("http") && !proxy.getHost().isEmpty() && proxy.getPort() <= 0xffff) {
-                String[] login = URLDecoder.decode(
-                                Strings.nullToEmpty(proxy.getUserInfo()).replace("+", "%2B"), StandardCharsets.UTF_8)
+                String[] login = PercentCoding.decode(Strings.nullToEmpty(proxy.getUserInfo()))
                         .split(":", 2);
                 return new HttpProxy(
                         proxy.getHost(),
