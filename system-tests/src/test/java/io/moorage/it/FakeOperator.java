@@ -29,7 +29,6 @@ import java.util.Optional;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Does with Volume resources what an API server can see of the operator: creates and updates the volumes. Can be paused.
@@ -38,7 +37,7 @@ final class FakeOperator implements AutoCloseable {
     private final KubernetesClient kubernetes;
     private final MoorageClient client;
     private final GroupId group;
-    private final AtomicBoolean paused = new AtomicBoolean();
+    private boolean paused;
     private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
 
     FakeOperator(KubernetesClient kubernetes, MoorageClient client, GroupId group) {
@@ -50,11 +49,11 @@ final class FakeOperator implements AutoCloseable {
 
     /** Returns when no round is running. */
     synchronized void setPaused(boolean value) {
-        paused.set(value);
+        paused = value;
     }
 
     private synchronized void round() {
-        if (paused.get()) {
+        if (paused) {
             return;
         }
         try {

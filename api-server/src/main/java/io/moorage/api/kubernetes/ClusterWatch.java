@@ -397,9 +397,7 @@ final class ClusterWatch implements AutoCloseable {
         long generation = written.getMetadata().getGeneration();
         await(
                 () -> watched.get()
-                        .filter(seen -> seen.getMetadata()
-                                .getUid()
-                                .equals(written.getMetadata().getUid()))
+                        .filter(seen -> VolumeResources.sameObject(seen, written))
                         .filter(seen -> seen.getMetadata().getGeneration() == generation
                                 ? metadata.apply(seen).equals(metadata.apply(written))
                                 : seen.getMetadata().getGeneration() > generation)

@@ -488,9 +488,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
         long end = System.nanoTime() + SECRET_WAIT.toNanos();
         while (storageUsers().stream()
                 .anyMatch(user -> !user.isMarkedForDeletion()
-                        && user.getMetadata()
-                                .getUid()
-                                .equals(written.getMetadata().getUid())
+                        && VolumeResources.sameObject(user, written)
                         && user.getMetadata().getGeneration() < generation)) {
             if (System.nanoTime() - end > 0) {
                 throw new MoorageException(

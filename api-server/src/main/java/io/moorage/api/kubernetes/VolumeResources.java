@@ -3,6 +3,7 @@ package io.moorage.api.kubernetes;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.fabric8.kubernetes.api.model.Condition;
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.moorage.admin.control.ControlPlane;
@@ -380,7 +381,7 @@ final class VolumeResources {
                 volume.getMetadata().getUid());
     }
 
-    static boolean sameObject(Volume one, Volume other) {
+    static boolean sameObject(HasMetadata one, HasMetadata other) {
         return Objects.equals(one.getMetadata().getUid(), other.getMetadata().getUid());
     }
 
