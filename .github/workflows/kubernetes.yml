@@ -73,10 +73,13 @@ jobs:
           kind create cluster --image ${{ matrix.image }} --wait 5m --config - <<END
           kind: Cluster
           apiVersion: kind.x-k8s.io/v1alpha4
+          networking: {ipFamily: ${{ matrix.scenario == 'ipv6' && 'ipv6' || 'ipv4' }}}
           nodes: [{role: control-plane}, $workers]
           kubeadmConfigPatches:
             - '{kind: ClusterConfiguration, apiServer: {extraArgs: {enable-admission-plugins: "NodeRestriction,OwnerReferencesPermissionEnforcement"}}}'
           END
+      - if: matrix.scenario == 'applier'
+        run: kubectl patch storageclass standard --patch '{"allowVolumeExpansion":true}'
       - name: Build the last release
         if: matrix.scenario == 'upgrade'
         run: |
@@ -87,10 +90,10 @@ jobs:
             -Djib.from.platforms=linux/amd64 -Djib.to.image=localhost/moorage:former
           kind load image-archive image/target/moorage-image.tar
           printf '%s\n' E2E_FORMER_IMAGE=localhost/moorage:former "E2E_FORMER_CHART=$PWD/charts/moorage" >>"$GITHUB_ENV"
-      # Some scenarios need more than kind has, such as machines that can be switched off. The smoke set must run.
+      # Four scenarios need more than kind has, and run before a release. Any other skip fails, so that no scenario drops out unnoticed.
       - run: |
           deploy/e2e.sh "$SCENARIO" || status=$?
-          if [[ ${status:-0} != 77 || $GITHUB_EVENT_NAME == pull_request ]]; then exit "${status:-0}"; fi
+          if [[ ${status:-0} != 77 || ! $SCENARIO =~ ^(capacity|outage|outside|zones)$ ]]; then exit "${status:-0}"; fi
           echo "::warning::the scenario $SCENARIO was skipped; the table says why"
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1

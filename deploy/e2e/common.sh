@@ -136,12 +136,13 @@ leaders_even() { # the numbers of leaders per node differ by at most one
 uids() { k get pods --selector "app.kubernetes.io/component=storage-node,moorage.io/cluster=${1:-main}" --output 'jsonpath={range .items[*]}{.metadata.name}={.metadata.uid}{"\n"}{end}' | sort; }
 restarts() { k get pods --selector app.kubernetes.io/component=storage-node --output 'jsonpath={.items[*].status.containerStatuses[*].restartCount}'; }
 
+as_host() { if [[ $1 == *:* ]]; then echo "[$1]"; else echo "$1"; fi; } # ADDRESS: as a URL has it
 leader_metrics() { # metrics of the leading operator, for a token that may read them
   local holder address
   holder=$(kubectl --namespace "$system" get lease "$release" --output 'jsonpath={.spec.holderIdentity}')
   address=$(kubectl --namespace "$system" get pod "$holder" --output 'jsonpath={.status.podIP}')
   k create token default | k exec --stdin client --container client -- \
-    sh -c "curl -ksf -H \"Authorization: Bearer \$(cat)\" https://$address:9091/metrics"
+    sh -c "curl -ksf -H \"Authorization: Bearer \$(cat)\" https://$(as_host "$address"):9091/metrics"
 }
 kill_operator() { # kills the leading operator without a grace period
   local holder
@@ -156,6 +157,17 @@ client() { k exec client --container client -- sh /e2e/client.sh "$@"; }
 in_client() { k exec client --container client -- sh -c "$1"; }
 verify() { client verify photos /work/ledger || die "a stored file is missing or has other content"; }
 acknowledged() { in_client "cat $1 2>/dev/null | wc -l"; }
+s3_status() { # PATH CURL-ARGUMENTS: leaves the body in /tmp/answer of the client
+  in_client "curl -s -m 60 -o /tmp/answer -w '%{http_code}' --cacert /credentials/ca.crt --aws-sigv4 aws:amz:us-east-1:s3 \
+    -u \$(cat /credentials/accessKeyId):\$(cat /credentials/secretAccessKey) -H x-amz-content-sha256:UNSIGNED-PAYLOAD \
+    ${2:-} https://main-api:9000/$1"
+}
+node_port_answers() {
+  local machine port
+  machine=$(k get pods --selector moorage.io/cluster=main,app.kubernetes.io/component=api-server --output 'jsonpath={.items[0].status.hostIP}')
+  port=$(get service/main-api "{.spec.ports[?(@.name=='http')].nodePort}")
+  in_client "curl --config /tmp/curlrc -fsS -m 20 -o /dev/null --connect-to '::$(as_host "$machine"):$port' \$API/storage/volumes/photos/files/"
+}
 
 start_client() { # a user, and a pod with its keys on a machine that the test leaves alone
   local elsewhere="nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [
@@ -224,6 +236,20 @@ stop_load() { # prints the longest times without a write and without a read for 
 }
 
 # --- resources ----------------------------------------------------------------------------------------------------------------
+is_defined() { # CUSTOM-RESOURCE-DEFINITION
+  local found
+  found=$(kubectl get customresourcedefinition "$1" --ignore-not-found --output name) || die "cannot tell whether Kubernetes has $1"
+  [ -n "$found" ]
+}
+# Some provisioners give a retained disk to the next claim of its name, and the scenario would then delete that disk's data.
+need_unused() { # NAMESPACE...: for a scenario that must use these names
+  local name taken
+  for name; do
+    taken=$(kubectl get namespace "$name" --ignore-not-found --output name)
+    taken+=$(kubectl get persistentvolumes --output "jsonpath={range .items[?(@.spec.claimRef.namespace=='$name')]} pv/{.metadata.name}{end}")
+    [ -z "$taken" ] || skip "needs the namespace $name for itself, but found $taken"
+  done
+}
 create_namespaces() {
   kubectl create namespace "$system" >/dev/null
   kubectl create namespace "$namespace" >/dev/null
@@ -285,24 +311,45 @@ YAML
 volume() { # NAME DELETION-POLICY
   printf 'apiVersion: %s\nkind: Volume\nmetadata:\n  name: %s\nspec:\n  clusterRef:\n    name: main\n  replicas: 3\n  deletionPolicy: %s\n---\n' "$api_version" "$1" "$2"
 }
+back_up_photos() { # NAME: into the volume "backups", with the Secret "backup-key"
+  k apply --filename - >/dev/null <<YAML
+apiVersion: $api_version
+kind: Backup
+metadata: {name: $1}
+spec:
+  source: {volumeRef: {name: photos}}
+  repository:
+    url: s3://backups/repository
+    endpoint: https://main-api.$namespace.svc:9000
+    credentialsSecretRef: {name: client}
+    keySecretRef: {name: backup-key}
+YAML
+}
 # Restricts the operator to the namespace of this test, so that it does not take over other clusters on this Kubernetes.
 install() { # MORE-HELM-ARGUMENTS...
   local skips_definitions=false
   # Helm 4 would apply the chart's definitions itself, and fail with a conflict if those of another release are installed.
-  if kubectl get customresourcedefinition volumes.moorage.io >/dev/null 2>&1; then skips_definitions=true; fi
+  if is_defined volumes.moorage.io; then skips_definitions=true; fi
   helm upgrade --install "$release" "$chart" --namespace "$system" --create-namespace --skip-crds="$skips_definitions" \
     --set "watchNamespaces={$namespace}" --set definitions.apply="${E2E_DEFINITIONS:-true}" \
     --set image.repository="${image%:*}",image.tag="${image##*:}",image.pullPolicy="$pull" \
     --set operator.logFormat=text,operator.resources.requests.cpu=20m,operator.resources.requests.memory=256Mi --wait --timeout "${patience}s" "$@" >/dev/null
 }
-install_former() { image=$E2E_FORMER_IMAGE chart=${E2E_FORMER_CHART:-$chart} install "$@"; } # MORE-HELM-ARGUMENTS...
+install_former() { # MORE-HELM-ARGUMENTS...
+  local others
+  if [ "${E2E_DEFINITIONS:-true}" = true ] && is_defined storageclusters.moorage.io; then
+    others=$(kubectl get storageclusters --all-namespaces --output 'jsonpath={.items[*].metadata.namespace}')
+    [ -z "$others" ] || skip "the definitions of the earlier release would drop newer fields from the clusters in: $others"
+  fi
+  image=$E2E_FORMER_IMAGE chart=${E2E_FORMER_CHART:-$chart} install "$@"
+}
 
 # --- faults -------------------------------------------------------------------------------------------------------------------
 nodes() { get storagecluster/main '{.spec.nodes}'; }
 recovered() { wait_for "$patience" "the cluster has recovered" settled "$(nodes)"; }
 node_status() { get storagecluster/main "{.status.nodes[?(@.name=='$1')].$2}"; } # POD FIELD
 machine_of() { get "pod/$1" '{.spec.nodeName}'; }
-all_new() { is "$(uids | comm -12 - "$work/before" | wc -l)" 0; } # no pod of $work/before is left
+all_new() { uids >"$work/now" && is "$(comm -12 "$work/now" "$work/before" | wc -l)" 0; } # no pod of $work/before is left
 kill_pods() { k delete pod "$@" --grace-period 0 --force >/dev/null 2>&1; }
 runs() { holds "pod/$1" Ready; }
 
@@ -323,14 +370,15 @@ drain() { # POD...: their machines, each as soon as the disruption budget allows
   wait_for "$patience" "all storage nodes run again" all_run
 }
 replace_node() { # POD COMMAND...: the command destroys the pod's disk
-  local pod=$1 was
+  local pod=$1 was members
   was=$(node_status "$pod" id)
   [ -n "$was" ] || die "the status has no id of $pod"
   "${@:2}" >/dev/null
   another() { local now; now=$(node_status "$pod" id); [ -n "$now" ] && [ "$now" != "$was" ]; }
   wait_for "$patience" "$pod is a new node" another
   recovered
-  equal "members of groups that are the former $pod" "$(get storagecluster/main '{.status.groups[*].members[*].nodeId}' | tr ' ' '\n' | grep -cx "$was" || true)" 0
+  members=$(get storagecluster/main '{.status.groups[*].members[*].nodeId}')
+  [[ " $members " != *" $was "* ]] || die "the former $pod is still a member of a group"
 }
 delete_disk() { k delete persistentvolumeclaim "data-$1" --wait=false; kill_pods "$1"; kill_operator; }
 lose_disk() { replace_node "$1" delete_disk "$1"; }
@@ -345,7 +393,11 @@ lose_machine() { replace_node "$1" sh -c "$E2E_REPLACE_MACHINE $(machine_of "$1"
 
 on_disk() { k exec "$1" --container storage-node -- sh -c "cd /var/lib/moorage && $2"; } # POD COMMAND
 # Some provisioners hand out directories of the machine's own disk, which must not be filled.
-can_fill_disks() { [ "$(on_disk main-node-0 'df --output=size -BG . | tail -n 1 | tr -dc 0-9')" -le "$disk_gib" ]; }
+can_fill_disks() {
+  local size
+  size=$(on_disk main-node-0 'df --output=size -BG . | tail -n 1 | tr -dc 0-9') || die "cannot read the size of a disk"
+  [ "$size" -le "$disk_gib" ]
+}
 fill_disk() { # POD: to the last byte, until the operator reports it
   on_disk "$1" 'fallocate -l $(($(df --output=avail -k . | tr -dc 0-9) - 8192))K filler; cat /dev/zero >>filler; true' 2>/dev/null
   wait_for 90 "the cluster reports the full disk" holds storagecluster/main Degraded

@@ -66,7 +66,7 @@ mounts_left() { s exec machine -- sh -c "grep -c '$kubelet/plugins/$driver/mount
 step "install the driver and check its permissions"
 create_namespaces
 prepare_mounts
-if kubectl get customresourcedefinition volumesnapshots.snapshot.storage.k8s.io >/dev/null 2>&1; then snapshots=true
+if is_defined volumesnapshots.snapshot.storage.k8s.io; then snapshots=true
 elif [ -n "$tools" ]; then snapshots=true; install_snapshot_controller; fi
 install_driver
 require_owner_checks

@@ -9,14 +9,9 @@ home=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=deploy/e2e/common.sh
 . "$home/deploy/e2e/common.sh"
 
-s3() { # PATH CURL-ARGUMENTS: prints the status
-  in_client "curl -s -m 60 -o /tmp/answer -w '%{http_code}' --cacert /credentials/ca.crt --aws-sigv4 aws:amz:us-east-1:s3 \
-    -u \$(cat /credentials/accessKeyId):\$(cat /credentials/secretAccessKey) -H x-amz-content-sha256:UNSIGNED-PAYLOAD \
-    ${2:-} https://main-api:9000/$1"
-}
-stores() { is "$(s3 "$1" '-T /work/object -H x-amz-server-side-encryption:AES256')" 200; } # PATH
-reads() { is "$(s3 "$1")" 200 && in_client 'cmp /tmp/answer /work/object'; }                # PATH
-is_refused() { [[ $(s3 "$1") == [45]* ]] && in_client 'grep -qi key /tmp/answer'; }         # PATH
+stores() { is "$(s3_status "$1" '-T /work/object -H x-amz-server-side-encryption:AES256')" 200; } # PATH
+reads() { is "$(s3_status "$1")" 200 && in_client 'cmp /tmp/answer /work/object'; }                # PATH
+is_refused() { [[ $(s3_status "$1") == [45]* ]] && in_client 'grep -qi key /tmp/answer'; }         # PATH
 has_reason() { is "$(reason "$1" "$2")" "$3"; }
 has_key() { k get secret main-s3-default-key; }
 
@@ -32,21 +27,6 @@ lose_key() { # The operator would restore either Secret from the other, so it mu
   k delete pod --selector app.kubernetes.io/component=api-server >/dev/null
   k rollout status deployment/main-api --timeout "${patience}s" >/dev/null
   wait_for "$patience" "the object is refused for want of its key" is_refused photos/object
-}
-
-backup() { # NAME
-  k apply --filename - >/dev/null <<YAML
-apiVersion: $api_version
-kind: Backup
-metadata: {name: $1}
-spec:
-  source: {volumeRef: {name: photos}}
-  repository:
-    url: s3://backups/repository
-    endpoint: https://main-api.$namespace.svc:9000
-    credentialsSecretRef: {name: client}
-    keySecretRef: {name: backup-key}
-YAML
 }
 
 step "install the operator and a cluster, and store an object with SSE-S3"
@@ -70,20 +50,20 @@ wait_for "$patience" "the volume is Ready again" holds volume/photos Ready
 
 step "lose the key, and delete the object"
 lose_key
-equal "status of the deletion" "$(s3 photos/object '-X DELETE')" 204
+equal "status of the deletion" "$(s3_status photos/object '-X DELETE')" 204
 wait_for "$patience" "the operator draws a new key" has_key
 wait_for "$patience" "objects are stored again" stores photos/object
 wait_for "$patience" "the volume is Ready again" holds volume/photos Ready
 
 step "a backup fails if its repository is gone"
 k create secret generic backup-key --from-literal key=of-this-test >/dev/null
-backup first
+back_up_photos first
 wait_for "$patience" "the first backup is complete" holds backups.moorage.io/first Ready
 in_client "curl -sf -o /dev/null --cacert /credentials/ca.crt -u \$(cat /credentials/accessKeyId):\$(cat /credentials/secretAccessKey) \
   -X DELETE \"\$API/storage/volumes/backups/files/repository/?recursive=true\""
-backup second
+back_up_photos second
 refused() { get backups.moorage.io/second '{.status.conditions[*].message}' | grep -i 'new-repository'; }
 wait_for "$patience" "the second backup names the missing repository" refused
 say "$(get backups.moorage.io/second "{.status.conditions[?(@.type=='Ready')].message}")"
-equal "status of the repository's config" "$(s3 backups/repository/config)" 404
+equal "status of the repository's config" "$(s3_status backups/repository/config)" 404
 summary

@@ -18,11 +18,11 @@ volume_has() { k get "volume/$1" --output json | jq --exit-status "(.status | de
 await_volume() { wait_for "$patience" "volume $1 has $2" volume_has "$@"; } # NAME JQ-CONDITION
 verify_secret() { client verify secret /work/ledger.secret || die "a file of the encrypted volume is missing or has other content"; }
 create_key() { k create secret generic secret-key --from-file "masterKey=$work/key" >/dev/null; }
-on_disks() { for node in 0 1 2; do on_disk "main-node-$node" "grep -rlF '$1' . /tmp || true"; done; } # TEXT
+on_disks() { for node in 0 1 2; do on_disk "main-node-$node" "grep -rlF '$1' . /tmp || true" || echo "unread: $node"; done; } # TEXT
 files_with() { # TEXT; counts files on all disks and in /tmp of the nodes, and lines in the logs
   {
     on_disks "$1"
-    k logs --selector moorage.io/cluster=main --tail -1 | grep -F "$1" || true
+    { k logs --selector moorage.io/cluster=main --tail -1 || echo "unread logs may have $1"; } | grep -F "$1" || true
   } | wc -l
 }
 make_tree() { # WORD: is in all names and contents. Each content occurs twice

@@ -75,3 +75,7 @@ stop_writer() { # POD: appends its ledger to $work/ledger
   in_pod "$1" 'cat /work/ledger' >>"$work/ledger"
   number "pod $1 wrote $(rounds "$1") files without an error; the longest pause was $(($(in_pod "$1" 'cat /work/pause') * 10)) ms"
 }
+verify_mounted() { # compares that ledger with the volume "mounted" over REST, because the machine's cache would answer another pod
+  tr -s ' ' <"$work/ledger" | k exec --stdin client --container client -- sh -c 'cat >/work/ledger.mounted'
+  client verify mounted /work/ledger.mounted || die "a file of the claim is missing or has other content"
+}

@@ -16,7 +16,11 @@ edge=203.0.113.1 outsider=203.0.113.7 port=18443 network=moorage-outside
 "$python" -c 'import boto3' 2>/dev/null || skip "$python lacks boto3; set E2E_PYTHON"
 machine=$(kubectl get nodes --output 'jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}')
 ip -brief address | grep -qF " $machine/" || skip "Kubernetes does not run on this machine, so Traefik would not reach its pods"
+if is_defined httproutes.gateway.networking.k8s.io && ! is_defined backendtlspolicies.gateway.networking.k8s.io; then
+  skip "needs the Gateway API 1.4 or newer, and does not replace the installed one"
+fi
 
+ip netns add "$network"
 delete_more() {
   ip netns delete "$network"
   rm -rf "/etc/netns/$network"
@@ -24,7 +28,7 @@ delete_more() {
 }
 
 module() { (cd "$work" && go mod download -json "$1" | jq --exit-status --raw-output .Dir); }
-define() { kubectl get customresourcedefinition "$1" >/dev/null 2>&1 || kubectl apply --server-side --filename "$(module "$2")/$3" >/dev/null; }
+define() { is_defined "$1" || kubectl apply --server-side --filename "$(module "$2")/$3" >/dev/null; }
 problems() { get storagecluster/main "{.status.conditions[?(@.type=='Degraded')].reason} {.status.furtherProblems[*].reason}"; }
 reports() { problems | grep -w "$1"; }
 api_status() { is "$(get storagecluster/main "{.status.api.$1}")" "$2"; }
@@ -58,7 +62,6 @@ warnings() { # of the API server that answers at the port for administration
 warns() { warnings | grep "aws:SourceIp.*$1"; }
 
 step "start a cluster that names a Gateway, and get a finding for each missing part"
-ip netns add "$network"
 ip link add outside0 type veth peer name eth0 netns "$network"
 ip address add "$edge/24" dev outside0
 ip link set outside0 up
@@ -83,7 +86,7 @@ cluster | k patch --local --filename - --type merge --output yaml --patch "spec:
 volume photos Delete | k apply --filename - >/dev/null
 printf 'apiVersion: %s\nkind: StorageUser\nmetadata: {name: root}\nspec: {clusterRef: {name: main}, clusterRole: Admin}\n' "$api_version" |
   k apply --filename - >/dev/null
-kubectl get customresourcedefinition httproutes.gateway.networking.k8s.io >/dev/null 2>&1 ||
+is_defined httproutes.gateway.networking.k8s.io ||
   wait_for 90 "the missing definitions are reported" reports GatewayApiMissing
 define backendtlspolicies.gateway.networking.k8s.io sigs.k8s.io/gateway-api@v1.5.1 config/crd/standard
 define serverstransports.traefik.io github.com/traefik/traefik/v3@v3.7.11 docs/content/reference/dynamic-configuration/kubernetes-crd-definition-v1.yml
@@ -138,7 +141,7 @@ equal "the answer to plain HTTP" "$(from_outside --output /dev/null --write-out 
 
 step "keys, links, a watch, the console, policies and the audit log"
 outside policy gateway
-equal "warnings while all addresses are known" "$(warnings)" ""
+equal "warnings while all addresses are known" "$(warnings 2>&1)" ""
 start_all check
 await_all
 k logs --selector app.kubernetes.io/component=api-server --tail -1 | grep '"address"' >"$work/audit"

@@ -13,8 +13,7 @@ home=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=deploy/e2e/blocks.sh
 . "$home/deploy/e2e/blocks.sh"
 
-taken=$(kubectl get namespace/{moorage-system,storage} --ignore-not-found --output name)
-[ -z "$taken" ] || skip "the README would change ${taken//$'\n'/, }"
+need_unused moorage-system storage
 system=moorage-system namespace=storage has_container=false has_local_installation=false
 before_finish() { show_failed_section; }
 delete_more() {
@@ -46,7 +45,7 @@ helm test "$release" --namespace "$system" --timeout "${patience}s" >/dev/null
 helm uninstall "$release" --namespace "$system" --wait >/dev/null
 kubectl delete namespace "$namespace" "$system" --timeout "${patience}s" >/dev/null
 
-# Nothing is installed now, so --delete only shows whether the script accepts this Kubernetes.
+# Nothing is installed now, so --delete removes only leftovers. It shows whether the script accepts this Kubernetes.
 if [ "${E2E_DEFINITIONS:-true}" != true ]; then
   say "SKIPPED: deploy/local.sh, because E2E_DEFINITIONS is $E2E_DEFINITIONS"
 elif deploy/local.sh --delete >"$work/local" 2>&1; then
@@ -57,7 +56,7 @@ elif deploy/local.sh --delete >"$work/local" 2>&1; then
   step "deploy/local.sh --delete"
   deploy/local.sh --delete
   has_local_installation=false
-  equal "what remains" "$(kubectl get namespace "$namespace" "$system" --ignore-not-found --output name)" ""
+  equal "what remains" "$(kubectl get namespace "$namespace" "$system" --ignore-not-found --output name 2>&1)" ""
 else
   grep -q 'nothing was changed, because' "$work/local" || die "deploy/local.sh: $(cat "$work/local")"
   say "SKIPPED: $(tail -n 1 "$work/local")"

@@ -53,7 +53,7 @@ run_container() { # NAME CTR-OPTIONS... IMAGE ARGUMENTS...; the image's name mus
   runner=$!
   has_started() { ! kill -0 "$runner" 2>/dev/null || grep -q 'There is one copy' "$work/container.log"; }
   wait_for 180 "the container is ready" has_started
-  sed 's/^/   /' "$work/container.log"
+  sed '/Secret key/d; s/^/   /' "$work/container.log"
   kill -0 "$runner" 2>/dev/null || die "the container has ended"
 }
 in_container() { "${ctr[@]}" tasks exec --exec-id "e$RANDOM$RANDOM" "$container" "$@" </dev/null; }
@@ -68,7 +68,7 @@ finish_all() {
   local code=$?
   set +e
   if [ -n "$container" ]; then
-    tail -n 20 "$work/container.log" >&2
+    sed '/Secret key/d' "$work/container.log" | tail -n 20 >&2
     "${ctr[@]}" tasks kill --signal KILL "$container" && wait "$runner"
   fi
   if $has_namespaces; then (exit "$code"); finish; fi

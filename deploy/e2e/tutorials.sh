@@ -16,7 +16,8 @@ home=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=deploy/e2e/blocks.sh
 . "$home/deploy/e2e/blocks.sh"
 
-taken=$(kubectl get namespace/{moorage-system,storage,shop} csidriver/csi.moorage.io storageclass/moorage{,-exclusive} --ignore-not-found --output name)
+need_unused moorage-system storage shop
+taken=$(kubectl get csidriver/csi.moorage.io storageclass/moorage{,-exclusive} --ignore-not-found --output name)
 [ -z "$taken" ] || skip "the tutorials would change ${taken//$'\n'/, }"
 system=moorage-system namespace=storage apps=shop monitoring=$id-monitoring setup=how-to/run-on-kubernetes.md
 before_finish() { show_failed_section; }

@@ -37,13 +37,6 @@ mount_lives_with() { # IMAGE of the driver
   keeps_writing writer
 }
 service() { get service/main-api '{.spec.type} {.spec.clusterIP} {.spec.externalTrafficPolicy} {.spec.ports[*].nodePort}'; }
-node_port_answers() {
-  local machine port
-  machine=$(k get pods --selector moorage.io/cluster=main,app.kubernetes.io/component=api-server --output 'jsonpath={.items[0].status.hostIP}')
-  port=$(get service/main-api "{.spec.ports[?(@.name=='http')].nodePort}")
-  [[ $machine != *:* ]] || machine="[$machine]"
-  in_client "curl --config /tmp/curlrc -fsS -m 20 -o /dev/null --connect-to '::$machine:$port' \$API/storage/volumes/photos/files/"
-}
 pause() { k annotate storageclusters --all moorage.io/pause=true --overwrite >/dev/null; }
 second_is_untouched() { uids second | diff "$work/second" - >&2 || die "the second cluster was updated too early"; }
 roll_back() {
@@ -140,9 +133,7 @@ stop_load
 verify
 if has_claim; then
   stop_writer writer
-  # Over REST, because the machine's cache would answer another pod.
-  tr -s ' ' <"$work/ledger" | k exec --stdin client --container client -- sh -c 'cat >/work/ledger.mounted'
-  client verify mounted /work/ledger.mounted || die "a file of the claim is missing or has other content"
+  verify_mounted
 fi
 
 step "the second cluster is updated without its window"

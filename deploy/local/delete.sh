@@ -13,16 +13,16 @@ list_disks() {
 }
 
 delete_cluster() {
-  local disks disk claim phase policy path others="" awaited="" abandoned="" keeps_disks=false
+  local disks disk claim phase policy path others="" awaited="" abandoned="" keeps_disks=false left_claims="" retained=""
   disks=$(list_disks)
   while read -r disk claim phase policy path; do
     [ -n "$disk" ] || continue
     # A disk that was released and retained belongs to an earlier cluster.
     # shellcheck disable=SC2053 # it is a pattern
     if [[ $claim != $own_claims || ($phase != Bound && $policy != Delete) ]]; then
-      keeps_disks=true
+      keeps_disks=true retained+=" $claim "
     elif is_left_behind "$path"; then
-      abandoned+=" $disk"
+      abandoned+=" $disk" left_claims+=" $claim"
     else
       awaited+=" $disk"
       if [ "$policy" != Delete ]; then k patch persistentvolume "$disk" --patch '{"spec":{"persistentVolumeReclaimPolicy":"Delete"}}'; fi
@@ -42,7 +42,14 @@ delete_cluster() {
     echo "The namespace $namespace stays, because ${others:+it has }${others:-this script has not created it}."
   fi
 
-  if $keeps_disks; then remove_leftover_disks "$own_claims"; else remove_leftover_disks ""; fi
+  if [[ $retained == *" "$own_claims ]]; then
+    # The pattern would also match the directories of the retained disks.
+    for claim in $left_claims; do [[ $retained == *" $claim "* ]] || remove_leftover_disks "$claim"; done
+  elif $keeps_disks; then
+    remove_leftover_disks "$own_claims"
+  else
+    remove_leftover_disks ""
+  fi
   for disk in $abandoned; do k delete persistentvolume "$disk" --ignore-not-found --wait=false; done
   for disk in $awaited; do
     k wait "persistentvolume/$disk" --for delete --timeout 3m ||
