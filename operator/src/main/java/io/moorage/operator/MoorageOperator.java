@@ -59,7 +59,7 @@ public final class MoorageOperator implements AutoCloseable {
 
     private final Operator operator;
     private final ClusterMemories memories = new ClusterMemories();
-    private final GroupTasks groupTasks = new GroupTasks();
+    private final GroupTasks groupTasks = new GroupTasks(memories);
     private final VolumeCatalogs catalogs;
 
     private final InstantSource clock = InstantSource.system();

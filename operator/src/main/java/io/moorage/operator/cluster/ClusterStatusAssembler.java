@@ -124,7 +124,7 @@ final class ClusterStatusAssembler {
                 .groups(assembler.groups(
                         round.plan,
                         group -> groupTasks
-                                .running(group)
+                                .running(cluster, group)
                                 .or(() -> Optional.ofNullable(round.groupWaits.get(group))
                                         .map(why -> "waiting: " + why))))
                 .update(round.update.flatMap(RollingUpdate::status).orElse(null))

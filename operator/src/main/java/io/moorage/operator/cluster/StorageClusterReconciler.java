@@ -379,6 +379,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         }
         mover.findProblem(cluster).ifPresent(problem -> round.report(events, Reason.MOVER_UNAVAILABLE, problem));
         groupTasks.startSlow(
+                cluster,
                 "mover of " + cluster.getMetadata().getUid(),
                 "assigning it",
                 mover.assignment(
@@ -403,7 +404,8 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                         name -> deletedVolumes.isDeleted(round.cluster, name),
                         round.plan::isObsolete,
                         round.isUpdating(),
-                        (subject, task) -> groupTasks.startSlow(subject, "managing them", task, () -> {})));
+                        (subject, task) ->
+                                groupTasks.startSlow(round.cluster, subject, "managing them", task, () -> {})));
         round.keysChange |= round.snapshot.ledGroups().stream().anyMatch(RelocationRules::takesPartInMigration);
     }
 
@@ -418,6 +420,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
             return;
         }
         groupTasks.startSlow(
+                round.cluster,
                 "keys for SSE-S3 of " + uid,
                 "checking them",
                 () -> check.step(kubernetes, round.cluster, client, round.snapshot),
@@ -448,6 +451,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         List<Snapshot> snapshots = informers.get(cluster, Snapshot.class);
         if (deletedVolumes.isDue(cluster, volumes, snapshots)) {
             groupTasks.startSlow(
+                    cluster,
                     "deleted volumes of " + cluster.getMetadata().getUid(),
                     "StorageCluster " + cluster.getMetadata().getName() + ": deleting the data of deleted volumes",
                     () -> {

@@ -25,6 +25,7 @@ import io.moorage.operator.testing.SteppedReconciler;
 import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.operator.volume.DeletedVolumes;
 import io.moorage.operator.volume.VolumeCatalogs;
+import io.moorage.protocol.GroupId;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -32,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,7 +54,7 @@ class RecreatedClusterTest {
     private final ClusterCertificates certificates =
             new ClusterCertificates(memories, events, kubernetes.metrics(), clock);
     private final VolumeCatalogs catalogs = new VolumeCatalogs(memories, any -> new FakeVolumeOperations(), clock);
-    private final GroupTasks tasks = new GroupTasks();
+    private final GroupTasks tasks = new GroupTasks(memories);
     private final StorageClusterReconciler reconciler = new StorageClusterReconciler(
             new OperatorEnvironment("moorage:1", new Platform(Optional.empty(), Optional.empty(), false)),
             kubernetes.client(),
@@ -93,6 +95,11 @@ class RecreatedClusterTest {
         await().atMost(PATIENCE).until(tasks::isIdle);
         MoorageClient formerClient = clients.get(former, kubernetes.client());
         Map<String, String> formerCertificate = certificates.apiRoleCertificate(former, kubernetes.client());
+        // The ids of groups follow from the name of their cluster.
+        GroupId group = GroupId.random();
+        CompletableFuture<Void> formerTask = new CompletableFuture<>();
+        assertThat(tasks.start(former, group, "waits", formerTask::join, () -> {}))
+                .isTrue();
         plain.get(former, () -> "former");
         closeable.get(former, () -> "former");
         assertThat(metrics()).contains("moorage_cluster_condition", "moorage_certificate_", "moorage_cold_store_");
@@ -105,6 +112,8 @@ class RecreatedClusterTest {
         StorageCluster present = create(List.of());
         rounds.step(present);
 
+        assertThat(tasks.running(present, group)).isEmpty();
+        formerTask.complete(null);
         assertThat(closed).containsExactly("former");
         assertThat(plain.all()).isEmpty();
         assertThat(clients.get(present, kubernetes.client())).isNotSameAs(formerClient);

@@ -112,7 +112,7 @@ class StorageClusterReconcilerTest {
 
     private final TestKubernetes kubernetes = new TestKubernetes();
     private final ClusterClients clusters = new ClusterClients(kubernetes.memories(), cluster -> null);
-    private final GroupTasks tasks = new GroupTasks();
+    private final GroupTasks tasks = new GroupTasks(kubernetes.memories());
     private volatile Duration skipped = Duration.ZERO;
     private VolumeCatalogs catalogs;
     private TimedReconciler reconciler;

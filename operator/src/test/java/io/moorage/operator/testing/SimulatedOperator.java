@@ -85,7 +85,8 @@ public final class SimulatedOperator implements AutoCloseable {
     private final InstantSource clock = now::get;
     private final TestKubernetes kubernetes = new TestKubernetes();
     private final ClusterClients clients = new ClusterClients(kubernetes.memories(), any -> null);
-    private final GroupTasks tasks = new GroupTasks(() -> TimeUnit.MILLISECONDS.toNanos(clock.millis()));
+    private final GroupTasks tasks =
+            new GroupTasks(kubernetes.memories(), () -> TimeUnit.MILLISECONDS.toNanos(clock.millis()));
     private final VolumeCatalogs catalogs = new VolumeCatalogs(
             kubernetes.memories(), any -> new GrpcVolumeOperations(clients.get(any, kubernetes.client())), clock);
     private final List<Volume> volumes = new ArrayList<>();

@@ -14,6 +14,7 @@ import io.moorage.operator.cluster.certificates.ClusterCertificates;
 import io.moorage.operator.cluster.groups.GroupTasks;
 import io.moorage.operator.cluster.resources.ClusterResources.Platform;
 import io.moorage.operator.common.ClusterClients;
+import io.moorage.operator.common.ClusterMemories;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.testing.FakeVolumeOperations;
 import io.moorage.operator.testing.TestKubernetes;
@@ -40,7 +41,7 @@ class ManyVolumesBench {
     void heapAndTime() throws Exception {
         FakeVolumeOperations nodes = new FakeVolumeOperations();
         GroupId group = nodes.group("c-node-0", "c-node-1", "c-node-2");
-        GroupTasks tasks = new GroupTasks();
+        GroupTasks tasks = new GroupTasks(new ClusterMemories());
         try (TestKubernetes kubernetes = new TestKubernetes();
                 VolumeCatalogs catalogs =
                         new VolumeCatalogs(kubernetes.memories(), cluster -> nodes, InstantSource.system())) {

@@ -120,12 +120,12 @@ public final class GroupManager {
             }
         }
         boolean running = snapshot.groups().stream()
-                .anyMatch(group -> tasks.running(group.id()).isPresent());
+                .anyMatch(group -> tasks.running(cluster, group.id()).isPresent());
         if (!creatingSystemVolume) {
             planner.storeCopies().stream()
                     .filter(step -> !healed.contains(step.group()) && !plan.isObsolete(step.group()))
-                    .forEach(step ->
-                            tasks.start(step.group(), step.what(), () -> step.execute(client.admin()), onTaskEnd));
+                    .forEach(step -> tasks.start(
+                            cluster, step.group(), step.what(), () -> step.execute(client.admin()), onTaskEnd));
         }
         return new GroupChanges(busy || running, blocked, waits);
     }
@@ -156,6 +156,7 @@ public final class GroupManager {
         DoubtfulExtents doubts = new DoubtfulExtents(client, snapshot, home -> GroupPlan.existedBefore(cluster, home));
         for (GroupSnapshot group : doubts.groups()) {
             tasks.startSlow(
+                    cluster,
                     "extents of group " + group.id(),
                     "asking their home groups whether they are in use",
                     () -> doubts.resolve(group),
@@ -192,7 +193,7 @@ public final class GroupManager {
     }
 
     private boolean isDue(StorageCluster cluster, MembershipStep step) {
-        if (tasks.running(step.group()).isPresent()) {
+        if (tasks.running(cluster, step.group()).isPresent()) {
             // The members are changing: what looks like a leftover replica may belong to a joining member.
             delays(cluster).forget(step);
             return false;
@@ -204,6 +205,7 @@ public final class GroupManager {
             StorageCluster cluster, MoorageClient client, GroupCreation.NewGroup group, Runnable onTaskEnd) {
         String description = "creating it on " + group.addresses();
         boolean started = tasks.start(
+                cluster,
                 group.id(),
                 description,
                 () -> group.addresses()
@@ -234,6 +236,7 @@ public final class GroupManager {
             return false;
         }
         tasks.start(
+                cluster,
                 first.get(),
                 "creating the cluster's system volume in it",
                 () -> createSystemVolume(client, first.get()),
@@ -266,6 +269,7 @@ public final class GroupManager {
                 .setSetClosed(SetClosed.newBuilder().setClosed(closed))
                 .build();
         boolean started = tasks.start(
+                cluster,
                 group,
                 description,
                 () -> client.submit(group, command, CallOptions.DEFAULT.withDeadline(CALL_TIMEOUT)),
@@ -280,8 +284,8 @@ public final class GroupManager {
         String description = step.what() + ", because " + step.reason();
         boolean copiesGroup = step instanceof MembershipStep.Reconfigure change && change.adds();
         boolean started = copiesGroup
-                ? tasks.startSlow(step.group(), description, () -> step.execute(client.admin()), onTaskEnd)
-                : tasks.start(step.group(), description, () -> step.execute(client.admin()), onTaskEnd);
+                ? tasks.startSlow(cluster, step.group(), description, () -> step.execute(client.admin()), onTaskEnd)
+                : tasks.start(cluster, step.group(), description, () -> step.execute(client.admin()), onTaskEnd);
         if (started) {
             events.normal(
                     cluster, Reason.of(step.getClass().getSimpleName()), "group " + step.group() + ": " + description);

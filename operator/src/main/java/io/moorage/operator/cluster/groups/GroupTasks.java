@@ -1,7 +1,9 @@
 package io.moorage.operator.cluster.groups;
 
 import com.google.common.annotations.VisibleForTesting;
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.moorage.client.MoorageException;
+import io.moorage.operator.common.ClusterMemories;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.GroupId;
@@ -40,20 +42,21 @@ public final class GroupTasks implements AutoCloseable {
         long notBefore = nanoTime.getAsLong();
     }
 
-    /** The subjects whose task is running or has failed. Guarded by itself. */
-    private final Map<Object, TaskState> states = new HashMap<>();
+    /** For each cluster, the subjects whose task is running or has failed. Each map is guarded by itself. */
+    private final ClusterMemories.Part<Map<Object, TaskState>> subjects;
 
     private final ThreadPoolExecutor executor = pool("groups", THREADS);
     private final ThreadPoolExecutor slowExecutor = pool("joining", SLOW_THREADS);
 
     private final LongSupplier nanoTime;
 
-    public GroupTasks() {
-        this(System::nanoTime);
+    public GroupTasks(ClusterMemories memories) {
+        this(memories, System::nanoTime);
     }
 
     /** @param nanoTime measures the back-off, and the delays of {@link GroupManager} */
-    public GroupTasks(LongSupplier nanoTime) {
+    public GroupTasks(ClusterMemories memories, LongSupplier nanoTime) {
+        this.subjects = memories.newPart();
         this.nanoTime = nanoTime;
     }
 
@@ -80,8 +83,8 @@ public final class GroupTasks implements AutoCloseable {
      * @param onEnd called when the task has ended, also after a failure
      * @return whether the task was started
      */
-    public boolean start(GroupId group, String description, Runnable task, Runnable onEnd) {
-        return start(executor, group, description, task, onEnd);
+    public boolean start(HasMetadata cluster, GroupId group, String description, Runnable task, Runnable onEnd) {
+        return start(executor, cluster, group, description, task, onEnd);
     }
 
     /**
@@ -89,11 +92,13 @@ public final class GroupTasks implements AutoCloseable {
      *
      * @param subject a group, the UID of a cluster, or the name of other work
      */
-    public boolean startSlow(Object subject, String description, Runnable task, Runnable onEnd) {
-        return start(slowExecutor, subject, description, task, onEnd);
+    public boolean startSlow(HasMetadata cluster, Object subject, String description, Runnable task, Runnable onEnd) {
+        return start(slowExecutor, cluster, subject, description, task, onEnd);
     }
 
-    private boolean start(Executor on, Object subject, String description, Runnable task, Runnable onEnd) {
+    private boolean start(
+            Executor on, HasMetadata cluster, Object subject, String description, Runnable task, Runnable onEnd) {
+        Map<Object, TaskState> states = subjects.get(cluster, HashMap::new);
         synchronized (states) {
             TaskState state = states.computeIfAbsent(subject, id -> new TaskState());
             if (state.running != null || nanoTime.getAsLong() - state.notBefore < 0) {
@@ -102,15 +107,15 @@ public final class GroupTasks implements AutoCloseable {
             state.running = description;
         }
         try {
-            on.execute(() -> run(subject, description, task, onEnd));
+            on.execute(() -> run(states, subject, description, task, onEnd));
             return true;
         } catch (RejectedExecutionException e) {
-            end(subject, false);
+            end(states, subject, false);
             return false;
         }
     }
 
-    private void run(Object subject, String description, Runnable task, Runnable onEnd) {
+    private void run(Map<Object, TaskState> states, Object subject, String description, Runnable task, Runnable onEnd) {
         boolean succeeded = false;
         try {
             task.run();
@@ -120,12 +125,12 @@ public final class GroupTasks implements AutoCloseable {
         } catch (RuntimeException e) {
             LOG.error("{}: {} failed", subject, description, e);
         } finally {
-            end(subject, succeeded);
+            end(states, subject, succeeded);
             onEnd.run();
         }
     }
 
-    private void end(Object subject, boolean succeeded) {
+    private void end(Map<Object, TaskState> states, Object subject, boolean succeeded) {
         synchronized (states) {
             if (succeeded) {
                 states.remove(subject);
@@ -142,13 +147,16 @@ public final class GroupTasks implements AutoCloseable {
     /** Whether no task is queued or running. */
     @VisibleForTesting
     public boolean isIdle() {
-        synchronized (states) {
-            return states.values().stream().allMatch(state -> state.running == null);
-        }
+        return subjects.all().stream().allMatch(states -> {
+            synchronized (states) {
+                return states.values().stream().allMatch(state -> state.running == null);
+            }
+        });
     }
 
     /** Describes the task that is running for a group. */
-    public Optional<String> running(GroupId group) {
+    public Optional<String> running(HasMetadata cluster, GroupId group) {
+        Map<Object, TaskState> states = subjects.get(cluster, HashMap::new);
         synchronized (states) {
             return Optional.ofNullable(states.get(group)).map(state -> state.running);
         }

@@ -2,6 +2,9 @@ package io.moorage.operator.cluster.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
+import io.moorage.crds.StorageCluster;
+import io.moorage.operator.common.ClusterMemories;
 import io.moorage.protocol.GroupId;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -12,12 +15,15 @@ class GroupTasksTest {
     void slowTasksDoNotBlockOthers() throws Exception {
         CountDownLatch never = new CountDownLatch(1);
         CountDownLatch done = new CountDownLatch(1);
-        try (GroupTasks tasks = new GroupTasks()) {
+        StorageCluster cluster = new StorageCluster();
+        cluster.setMetadata(
+                new ObjectMetaBuilder().withName("main").withUid("1").build());
+        try (GroupTasks tasks = new GroupTasks(new ClusterMemories())) {
             for (int i = 0; i < 40; i++) {
-                assertThat(tasks.startSlow(GroupId.random(), "joins", () -> await(never), () -> {}))
+                assertThat(tasks.startSlow(cluster, GroupId.random(), "joins", () -> await(never), () -> {}))
                         .isTrue();
             }
-            assertThat(tasks.start(GroupId.random(), "heals", () -> {}, done::countDown))
+            assertThat(tasks.start(cluster, GroupId.random(), "heals", () -> {}, done::countDown))
                     .isTrue();
             assertThat(done.await(10, TimeUnit.SECONDS)).isTrue();
         }
