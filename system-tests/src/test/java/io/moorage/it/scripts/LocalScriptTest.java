@@ -196,6 +196,21 @@ class LocalScriptTest {
         assertThat(machine.get("images")).isEmpty();
     }
 
+    @Test
+    void theRetainedDiskOfAnEarlierClusterKeepsItsDirectory() throws Exception {
+        useMinikube("none");
+        installEarlier("2026-01-03T00:00:00Z");
+        String disks = "/tmp/hostpath-provisioner/storage/data-main-node-";
+        machine.set(
+                "disks",
+                "pv-0 data-main-node-0 Bound Delete " + disks + 0,
+                "pv-4 data-main-node-4 Released Retain " + disks + 4);
+
+        assertThat(machine.run(SCRIPT, "--delete").succeeded().calls())
+                .filteredOn(call -> call.contains("rm -rf"))
+                .containsExactly("sudo sh -c rm -rf " + disks + 0);
+    }
+
     @ParameterizedTest
     @CsvSource({"2026-01-01T00:00:00Z, ''", "2026-01-03T00:00:00Z, deployment.apps/shop"})
     void aNamespaceAndDefinitionsThatOthersUseStay(String created, String workload) throws Exception {
