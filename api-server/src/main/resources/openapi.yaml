@@ -106,7 +106,9 @@ paths:
       operationId: listUnreadableFiles
       tags: [volumes]
       summary: List files whose bytes or key are known to be missing or damaged; each page covers a part of the volume
-      parameters: [{name: startAfter, in: query, description: The next of the previous page, schema: {type: string}}]
+      parameters:
+        - {name: startAfter, in: query, description: The next of the previous page, schema: {type: string}}
+        - {name: directory, in: query, description: 'List only the current files below this directory, which is empty or ends with "/". The right to list it is enough', schema: {type: string}}
       responses:
         '200': {description: 'The files, the startAfter of the next page, and the replicas that did not answer (silent), which may have the lost bytes', content: {application/json: {schema: {$ref: '#/components/schemas/CheckReportUnreadable'}}}}
         default: {$ref: '#/components/responses/Problem'}
@@ -358,8 +360,8 @@ paths:
         `mtime`; by default 0644, 0755 for a directory, and the present. Other volumes answer that header with 409
         `not-mountable`.
       x-forms:
-        - {path: directory, obeys: [If-Match, If-None-Match, Content-Digest, Repr-Digest, X-Moorage-Meta-*, X-Moorage-Posix, X-Moorage-Session]}
-        - {path: file, obeys: [body, If-Match, If-None-Match, Content-Digest, Repr-Digest, X-Moorage-Meta-*, X-Moorage-Posix, X-Moorage-Session]}
+        - {path: directory, obeys: [If-Match, If-None-Match, Content-Digest, Repr-Digest, X-Moorage-Meta-*, X-Moorage-Posix, X-Moorage-S3, X-Moorage-Session]}
+        - {path: file, obeys: [body, If-Match, If-None-Match, Content-Digest, Repr-Digest, X-Moorage-Meta-*, X-Moorage-Posix, X-Moorage-S3, X-Moorage-Session]}
       parameters:
         - {$ref: '#/components/parameters/ifMatch'}
         - {$ref: '#/components/parameters/ifNoneMatch'}
@@ -367,6 +369,7 @@ paths:
         - {$ref: '#/components/parameters/reprDigest'}
         - {$ref: '#/components/parameters/posix'}
         - {$ref: '#/components/parameters/session'}
+        - {name: X-Moorage-S3, in: header, description: The S3Fields to store as percent-encoded JSON. Policies judge them as in a PutObject, schema: {type: string}}
       requestBody: {content: {application/octet-stream: {schema: {type: string, format: binary}}}}
       responses:
         '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/Entry'}}}}
@@ -1243,6 +1246,16 @@ components:
           description: 'In a mountable volume: type, mode, modeInherited, mtime, and the fields of Ownership'
           properties: {type: {type: string}, mode: {type: string}, modeInherited: {type: boolean}, uid: {type: integer, format: int64}, gid: {type: integer, format: int64}, mtime: {type: string, format: date-time}, attributes: {type: object, additionalProperties: {type: string}}}
         content: {type: string, description: In base64; only in lists with contents=true}
+        s3: {$ref: '#/components/schemas/S3Fields'}
+    S3Fields:
+      x-record: S3Fields
+      type: object
+      description: The headers and tags that S3 stores with an object
+      properties:
+        headers: {type: object, description: 'cache-control, content-disposition, content-encoding, content-language, expires and x-amz-website-redirect-location', additionalProperties: {type: string}}
+        latin1: {type: array, description: The headers that S3 returns in Latin-1 instead of UTF-8, items: {type: string}}
+        tags: {type: object, additionalProperties: {type: string}}
+        incomplete: {type: boolean, description: 'Only in answers: the object has headers or tags that the caller may not read'}
     Ownership:
       x-record: PosixOwner
       type: object

@@ -87,6 +87,11 @@ public record PutOptions(
                 key, contentType, metadata, precondition, digests, attributes, lock, position, name, posix);
     }
 
+    public PutOptions withAttributes(List<MetadataItem> items) {
+        return new PutOptions(
+                key, contentType, metadata, precondition, digests, () -> items, lock, position, keyName, posix);
+    }
+
     public PutOptions withPosix(PosixFields fields) {
         return new PutOptions(
                 key, contentType, metadata, precondition, digests, attributes, lock, position, keyName, fields);

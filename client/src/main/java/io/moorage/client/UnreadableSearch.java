@@ -62,7 +62,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class UnreadableSearch {
     /** Begins the positions after the current files. No key of a user begins with it. */
-    private static final String KEPT = "\u0001";
+    public static final String KEPT = "\u0001";
 
     private static final int MAX_ASKED = 5000;
 

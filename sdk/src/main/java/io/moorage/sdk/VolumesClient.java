@@ -107,6 +107,15 @@ public final class VolumesClient {
                 request("GET", name, "/unreadable").query("startAfter", startAfter), CheckReport.Unreadable.class);
     }
 
+    /** Like {@link #unreadable(String, String)}, for the current files below a directory. Earlier servers search the whole volume. */
+    public CheckReport.Unreadable unreadable(String name, String directory, String startAfter) {
+        return http.send(
+                request("GET", name, "/unreadable")
+                        .query("directory", directory)
+                        .query("startAfter", startAfter),
+                CheckReport.Unreadable.class);
+    }
+
     /** Searches a part of a volume for versions without a retention. Start with "", and continue with the page's {@code next}. */
     public UnlockedVersions unlockedVersions(String name, String startAfter) {
         return http.send(request("GET", name, "/unlocked").query("startAfter", startAfter), UnlockedVersions.class);

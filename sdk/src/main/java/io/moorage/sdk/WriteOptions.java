@@ -2,6 +2,7 @@ package io.moorage.sdk;
 
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.model.PosixOwner;
+import io.moorage.sdk.model.S3Fields;
 import io.moorage.sdk.model.Wire;
 import io.moorage.sdk.model.WithValue;
 import java.util.Map;
@@ -52,9 +53,18 @@ public record WriteOptions(
         return with("X-Moorage-Posix", headerOf(owner));
     }
 
+    /** Stores the headers and tags that S3 returns. Only a single put takes them, and an upload in parts does not. */
+    public WriteOptions withS3(S3Fields fields) {
+        return with("X-Moorage-S3", asHeader(fields));
+    }
+
     /** Returns an owner as the header X-Moorage-Posix has it. */
     public static String headerOf(PosixOwner owner) {
-        String encoded = ApiRequest.encode(Wire.JSON.valueToTree(owner).toString());
+        return asHeader(owner);
+    }
+
+    private static String asHeader(Record value) {
+        String encoded = ApiRequest.encode(Wire.JSON.valueToTree(value).toString());
         // Base64 and the syntax of JSON stay readable, and short.
         for (char plain : "{}\":,/+=".toCharArray()) {
             encoded = encoded.replace(ApiRequest.encode(String.valueOf(plain)), String.valueOf(plain));

@@ -3,6 +3,7 @@ package io.moorage.it;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.api.users.Users;
 import io.moorage.cli.Console;
 import io.moorage.cli.MoorageCommand;
 import io.moorage.cli.files.RemotePath;
@@ -40,9 +41,12 @@ final class CommandPlaces implements AutoCloseable {
     private final Map<String, String> environment;
 
     CommandPlaces(Path home, String url) throws IOException {
-        new AccessKey(TestUsers.ADMIN.id(), TestUsers.ADMIN.secret()).write(home.resolve("key"));
-        api = Clients.of(
-                Endpoint.of(url).withKey(TestUsers.ADMIN.id(), TestUsers.ADMIN.secret()), Duration.ofMinutes(1), "");
+        this(home, url, TestUsers.ADMIN);
+    }
+
+    CommandPlaces(Path home, String url, Users.AccessKey key) throws IOException {
+        new AccessKey(key.id(), key.secret()).write(home.resolve("key"));
+        api = Clients.of(Endpoint.of(url).withKey(key.id(), key.secret()), Duration.ofMinutes(1), "");
         environment = Map.of("MOORAGE_API", url, "MOORAGE_CREDENTIALS", home + "/key", "HOME", home.toString());
     }
 

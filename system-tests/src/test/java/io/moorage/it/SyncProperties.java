@@ -93,6 +93,13 @@ class SyncProperties {
                         ? List.of("put", "-r", source + ".", target)
                         : List.of(pair % 3 == 0 ? "get" : "cp", "-r", source, target.replaceFirst("/$", ""));
                 refuses(2, source, target, with(copy, "--exclude=" + source + "mnt"));
+                if (pair >= 3) {
+                    refuses(2, source, target, List.of("sync", source, target, "--exclude=from" + pair + "/mnt"));
+                }
+                // The first sync into a new directory, with swapped arguments.
+                String fresh = kinds.get(pair % 3) + "new" + pair + "/";
+                places.write(fresh, "");
+                refuses(2, source, fresh, List.of("sync", "--delete", fresh, source));
                 places.expect(0, with(copy, "--exclude=*.idle").toArray(String[]::new));
                 assertThat(places.read(target)).isEqualTo(places.read(source));
                 emptySources(source, target);

@@ -9,6 +9,7 @@ import io.moorage.protocol.v1.ExtendedAttribute;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.sdk.model.FileInfo;
+import io.moorage.sdk.model.S3Fields;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.LinkedHashMap;
@@ -19,12 +20,8 @@ import java.util.Map;
 final class EntryJson {
     private EntryJson() {}
 
-    static FileInfo of(Entry entry) {
-        return of(entry, null);
-    }
-
     /** @param content null unless a listing includes it */
-    static FileInfo of(Entry entry, ByteString content) {
+    static FileInfo of(Entry entry, ByteString content, S3Fields s3) {
         boolean directory = entry.getKind() == EntryKind.ENTRY_KIND_DIRECTORY;
         // Directories that exist only because a key is below them have no version.
         boolean isStored = entry.getVersion() != 0;
@@ -51,7 +48,8 @@ final class EntryJson {
                 metadata,
                 digests,
                 entry.hasPosix() ? of(entry.getPosix()) : null,
-                content == null ? null : Base64.getEncoder().encodeToString(content.toByteArray()));
+                content == null ? null : Base64.getEncoder().encodeToString(content.toByteArray()),
+                s3);
     }
 
     private static FileInfo.Posix of(PosixFields fields) {

@@ -2,12 +2,14 @@ package io.moorage.api.files;
 
 import io.javalin.http.Context;
 import io.moorage.api.errors.Problem;
+import io.moorage.api.history.SnapshotPath;
 import io.moorage.api.history.StateSelector;
 import io.moorage.api.history.StateSelector.SelectedKey;
 import io.moorage.api.http.ByteRange;
 import io.moorage.api.http.EntryPath;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.s3.object.CarriedFields;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.EntryReader;
 import io.moorage.client.VolumeStore.UnreadableEntries;
@@ -185,14 +187,24 @@ public final class FileReads {
                         new StateSelector(volumes, exchange, path.volume()).list(prefix, delimiter, startAfter, limit),
                         Map.of());
         ListResponse page = listed.listing();
+        String root = new StateSelector(volumes, exchange, path.volume())
+                .snapshotPath(prefix)
+                .map(SnapshotPath::root)
+                .orElse("");
         exchange.json(
                 200,
                 new FileListing(
                         prefix,
                         delimiter,
                         page.getEntriesList().stream()
-                                .map(entry ->
-                                        EntryJson.of(entry, listed.contents().get(entry.getKey())))
+                                .map(entry -> EntryJson.of(
+                                        entry,
+                                        listed.contents().get(entry.getKey()),
+                                        CarriedFields.shown(
+                                                entry,
+                                                exchange.authorizer(),
+                                                path.volume(),
+                                                entry.getKey().substring(root.length()))))
                                 .toList(),
                         page.getCommonPrefixesList(),
                         page.getTruncated(),
@@ -201,8 +213,11 @@ public final class FileReads {
 
     /** Lists files of which no replica has all bytes. */
     public void unreadable(HttpExchange exchange) throws IOException {
-        UnreadableEntries page =
-                volumes.store(exchange, exchange.pathParam("volume")).unreadable(exchange.query("startAfter"));
+        String volume = exchange.pathParam("volume");
+        String directory = exchange.queryOrNull("directory");
+        UnreadableEntries page = directory == null
+                ? volumes.store(exchange, volume).unreadable(exchange.query("startAfter"))
+                : volumes.unreadableIn(exchange, volume, directory, exchange.query("startAfter"));
         exchange.json(
                 200,
                 new CheckReport.Unreadable(

@@ -9,6 +9,7 @@ import io.moorage.api.history.StateSelector;
 import io.moorage.api.history.StateSelector.SelectedKey;
 import io.moorage.api.http.EntryPath;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.s3.object.CarriedFields;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.volumes.AuthorizedVolumes;
@@ -63,9 +64,11 @@ public final class FileWrites {
             throw Problem.invalid("the path names no file; put its key after /files/");
         }
         checkName("the path", path.key());
+        List<MetadataItem> attributes = CarriedFields.attributes(exchange);
         if (path.key().endsWith("/")) {
             Digests.ofUpload(context).verify();
-            PutOptions options = new PutOptions(path.key(), "", metadata(context), condition, List::of);
+            PutOptions options =
+                    new PutOptions(path.key(), "", metadata(context), condition, List::of).withAttributes(attributes);
             DirectoryOptions directory = asDirectory(withOwnership(exchange, path, options));
             VolumeStore allowed = volumes.storeForWriting(exchange, path.volume(), path.key());
             answer(exchange, path, allowed.versions().putDirectory(directory, once(exchange)));
@@ -76,7 +79,12 @@ public final class FileWrites {
                 exchange,
                 path,
                 new PutOptions(
-                        path.key(), exchange.header("Content-Type"), metadata(context), condition, digests::verify));
+                                path.key(),
+                                exchange.header("Content-Type"),
+                                metadata(context),
+                                condition,
+                                digests::verify)
+                        .withAttributes(attributes));
         volumes.chargeUpload(exchange, path.volume(), path.key());
         answer(
                 exchange,
@@ -104,7 +112,12 @@ public final class FileWrites {
 
     static DirectoryOptions asDirectory(PutOptions options) {
         return new DirectoryOptions(
-                options.key(), "", options.metadata(), List.of(), options.precondition(), options.posix());
+                options.key(),
+                "",
+                options.metadata(),
+                options.attributes().get(),
+                options.precondition(),
+                options.posix());
     }
 
     public void post(HttpExchange exchange) throws IOException {
@@ -246,7 +259,12 @@ public final class FileWrites {
         Context context = exchange.context();
         context.header("ETag", EntryJson.etag(change.getEntry()));
         context.header("Location", "/storage/volumes/" + path.volume() + "/files/" + EntryPath.encode(path.key()));
-        exchange.json(change.getReplaced() ? 200 : 201, EntryJson.of(change.getEntry()));
+        exchange.json(
+                change.getReplaced() ? 200 : 201,
+                EntryJson.of(
+                        change.getEntry(),
+                        null,
+                        CarriedFields.shown(change.getEntry(), exchange.authorizer(), path.volume(), path.key())));
     }
 
     private static List<MetadataItem> metadata(Context context) {

@@ -13,6 +13,7 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.InternalRequest;
 import io.moorage.api.http.RequestPipeline;
 import io.moorage.api.s3.auth.PolicyRequest;
+import io.moorage.api.s3.object.CarriedFields;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.Principal;
@@ -157,7 +158,10 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
         Supplier<Principal> sender =
                 () -> InternalRequest.senderOf(exchange).orElseGet(() -> authenticator.authenticate(exchange));
         Principal principal = sender.get();
-        Authorizer authorizer = new Authorizer(principal, () -> PolicyRequest.conditions(exchange, principal), policies)
+        Authorizer authorizer = new Authorizer(
+                        principal,
+                        () -> PolicyRequest.conditions(exchange, principal, CarriedFields.asHeaders(exchange)),
+                        policies)
                 .renewedBy(sender);
         if (route.permission() == RoutePermission.MOUNTS) {
             exchange.setAuthorizerUncharged(authorizer);

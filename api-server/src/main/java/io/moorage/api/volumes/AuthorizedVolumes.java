@@ -3,14 +3,18 @@ package io.moorage.api.volumes;
 import io.moorage.admin.audit.ContentCheck;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.admin.control.ControlPlane.VolumeRequest;
+import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer;
 import io.moorage.client.FileOperations;
+import io.moorage.client.UnreadableSearch;
 import io.moorage.client.VolumeHistory;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.kv.Kv;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Consistency;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -35,6 +39,27 @@ public record AuthorizedVolumes(VolumeAccess volumes) {
     public VolumeStore storeForWriting(HttpExchange exchange, String volume, String key) {
         exchange.authorizer().check(Authorizer.Permission.WRITE, scopeOf(volume, key));
         return volumes.stores().apply(findAndCharge(exchange, volume));
+    }
+
+    /** Returns a page of the lost current files below a directory. It needs only the right to list that directory, and names no other key. */
+    public VolumeStore.UnreadableEntries unreadableIn(
+            HttpExchange exchange, String volume, String directory, String startAfter) {
+        if (!directory.isEmpty() && !directory.endsWith("/")) {
+            throw Problem.invalid("directory is '" + directory + "'; name a directory with its final '/'");
+        }
+        exchange.authorizer().check(Authorizer.Permission.LIST, Authorizer.Scope.below(volume, directory));
+        VolumeStore store = volumes.stores().apply(findAndCharge(exchange, volume));
+        // The key of the directory itself has no bytes to lose.
+        VolumeStore.UnreadableEntries page =
+                store.unreadable(StoreLimits.KEY_ORDER.compare(startAfter, directory) < 0 ? directory : startAfter);
+        return new VolumeStore.UnreadableEntries(
+                page.entries().stream()
+                        .filter(entry -> entry.getKey().startsWith(directory))
+                        .toList(),
+                List.of(),
+                page.next().startsWith(directory) && !page.next().startsWith(UnreadableSearch.KEPT) ? page.next() : "",
+                page.silent(),
+                true);
     }
 
     /** A key that ends with "/" is a directory, and stands for everything below it. */

@@ -218,9 +218,8 @@ public final class ChangeCommands {
             RemotePath source = RemotePath.parse(from);
             RemotePath target = RemotePath.parse(to);
             if (!source.volume().equals(target.volume())) {
-                throw Failure.usage(
-                        "source and target are in different volumes; use `moorage cp -r " + source + " " + target
-                                + "` and then `moorage rm`. That copy lacks earlier versions, S3 tags, and S3 headers such as Content-Encoding; an S3 client can copy tags and headers");
+                throw Failure.usage("source and target are in different volumes; use `moorage cp -r " + source + " "
+                        + target + "` and then `moorage rm`. That copy lacks earlier versions");
             }
             MoorageApi api = session.client();
             Ends ends = resolve(api, source, target, true);
@@ -233,7 +232,7 @@ public final class ChangeCommands {
             description = {
                 "Copies a file, or a directory with -r, inside a volume or to another one.",
                 "",
-                "Inside a volume, the copy is one atomic step, and takes no space for the content. To another volume, or with --exclude, each file is a step of its own, and may lose S3 tags and S3 headers such as Content-Encoding."
+                "Inside a volume, the copy is one atomic step, and takes no space for the content. To another volume, or with --exclude, each file is a step of its own."
             })
     public static final class Cp extends Operation {
         @Option(

@@ -29,8 +29,9 @@ public final class Excludes {
      *
      * @param topName the argument's name and "/", or empty if patterns do not see the name
      * @param hasDirectory whether the tree has the pattern's {@link #leadingDirectory}, so that a new file there could match
+     * @param matchesKey whether it matches the whole key of a listed entry
      */
-    record IdlePattern(String text, String topName, boolean hasDirectory) {}
+    record IdlePattern(String text, String topName, boolean hasDirectory, boolean matchesKey) {}
 
     private record Alternative(
             String glob,
@@ -38,7 +39,8 @@ public final class Excludes {
             Pattern pattern,
             AtomicBoolean hasMatched,
             @Nullable Pattern directory,
-            AtomicBoolean hasDirectory) {
+            AtomicBoolean hasDirectory,
+            AtomicBoolean matchesKey) {
         static Alternative of(String glob, String text) {
             String leading = leadingDirectory(text);
             String anchor =
@@ -49,6 +51,7 @@ public final class Excludes {
                     compile(text, glob),
                     new AtomicBoolean(),
                     leading.isEmpty() ? null : compile(anchor + leading, glob),
+                    new AtomicBoolean(),
                     new AtomicBoolean());
         }
     }
@@ -102,6 +105,18 @@ public final class Excludes {
         return isCovered;
     }
 
+    /** Notes the patterns that would match an entry of a volume if they saw its whole key, and not only the path below a directory. */
+    void noteKey(String directory, String path) {
+        for (Alternative each : patterns) {
+            if (each.directory != null
+                    && !each.hasMatched.get()
+                    && each.text.contains(directory)
+                    && each.pattern.matcher(directory + path).find()) {
+                each.matchesKey.set(true);
+            }
+        }
+    }
+
     private boolean matches(Pattern pattern, String path) {
         return (!path.isEmpty() && pattern.matcher(path).find())
                 || (!top.isEmpty() && pattern.matcher(top + path).find());
@@ -110,7 +125,7 @@ public final class Excludes {
     List<IdlePattern> idlePatterns() {
         return patterns.stream()
                 .filter(each -> !each.hasMatched.get())
-                .map(each -> new IdlePattern(each.text, top, each.hasDirectory.get()))
+                .map(each -> new IdlePattern(each.text, top, each.hasDirectory.get(), each.matchesKey.get()))
                 .toList();
     }
 

@@ -100,7 +100,9 @@ final class FullNames {
 
     /** Whether a pattern is the full name of a directory in a volume, or of something in it. */
     static boolean isRemote(IdlePattern pattern, RemotePath top) {
-        if (pattern.text().startsWith(top.volume() + ":") || pattern.text().startsWith(top.toString())) {
+        if (pattern.matchesKey()
+                || pattern.text().startsWith(top.volume() + ":")
+                || pattern.text().startsWith(top.toString())) {
             return true;
         }
         // A single name proves nothing, because paths such as "src/src" are common.

@@ -4,6 +4,7 @@ import io.moorage.cli.files.SyncSide.ItemType;
 import io.moorage.cli.files.SyncSide.TreeItem;
 import io.moorage.protocol.PosixMetadata;
 import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.model.S3Fields;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -54,11 +55,29 @@ record ItemComparison(SyncSide source, SyncSide target, TransferRun.Choices choi
         if (from.remote() != null
                 && to.remote() != null
                 && !(Objects.equals(from.info().contentType(), to.info().contentType())
-                        && otherMetadata(from).equals(otherMetadata(to)))) {
+                        && otherMetadata(from).equals(otherMetadata(to))
+                        && hasS3Fields(from, to))) {
             return false;
         }
         return !(choices.carriesOwners() && source.isFileSystem() && target.isFileSystem())
                 || source.ownership(from).equals(target.ownership(to));
+    }
+
+    /**
+     * Tags and headers that only the target has are no difference, because they may have been set there on purpose. But if the source was
+     * written after the target, it may have dropped a header. Tags that the user may not read are not compared.
+     */
+    private static boolean hasS3Fields(TreeItem from, TreeItem to) {
+        S3Fields wanted = Objects.requireNonNullElse(from.info().s3(), S3Fields.NONE);
+        S3Fields present = Objects.requireNonNullElse(to.info().s3(), S3Fields.NONE);
+        boolean isSourceNewer = from.changedAt() != null
+                && to.changedAt() != null
+                && from.changedAt().isAfter(to.changedAt());
+        return present.headers().entrySet().containsAll(wanted.headers().entrySet())
+                && !(isSourceNewer
+                        && present.headers().size() > wanted.headers().size())
+                && (present.incomplete()
+                        || present.tags().entrySet().containsAll(wanted.tags().entrySet()));
     }
 
     private static boolean hasTime(TreeItem from, TreeItem to) {

@@ -31,14 +31,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** A local directory as a side of a sync. A sorted listing holds the names of one directory for each level in memory. */
+/** A local directory as a side of a sync. A listing holds one part of a directory for each level in memory. */
 @NullMarked
 public final class LocalSide implements SyncSide {
     private static final String ATTRIBUTES = "unix:mode,size,ino,lastModifiedTime,ctime";
     private static final int TYPE_BITS = 0170000;
 
-    /** A put compares no listings, so it reads a large directory in parts of this many names, and sorts only each part. */
+    /** A large directory is read in sorted parts. A put compares no listings, so it need not merge them. */
     private static final int NAMES_PER_PART = 10_000;
+
+    private static final int NAMES_PER_MERGED_PART = 100_000;
+    private static final Comparator<TreeItem> BY_PATH = Comparator.comparing(TreeItem::path, StoreLimits.KEY_ORDER);
 
     private final TransferRun run;
     private final Path argument;
@@ -107,11 +110,18 @@ public final class LocalSide implements SyncSide {
     }
 
     void checkOutsideDataDirectories() throws IOException {
+        dataDirectoryAbove().ifPresent(data -> {
+            throw Failure.usage(top + " is in Moorage's own directory " + data + "; choose another target");
+        });
+    }
+
+    Optional<Path> dataDirectoryAbove() throws IOException {
         for (Path above = realPath(top); above != null; above = above.getParent()) {
             if (isDataDirectory(above)) {
-                throw Failure.usage(top + " is in Moorage's own directory " + above + "; choose another target");
+                return Optional.of(above);
             }
         }
+        return Optional.empty();
     }
 
     @Override
@@ -167,10 +177,12 @@ public final class LocalSide implements SyncSide {
         if (parent.hasContent() || excludes.covers(parent.path()) || isDataDirectory(parent.path())) {
             return List.of();
         }
-        return () -> Iterators.concat(new DirectoryParts(parent.path()));
+        return () -> isOfPut
+                ? Iterators.concat(new DirectoryParts(parent.path()))
+                : Spool.merge(run.spools(), TreeItem.class, new DirectoryParts(parent.path()), BY_PATH);
     }
 
-    /** Reads a directory in sorted parts. Only a put gets more than one part. The directory is closed before its last part is returned. */
+    /** Reads a directory in sorted parts. The directory is closed before its last part is returned. */
     private final class DirectoryParts extends AbstractIterator<Iterator<TreeItem>> {
         private final String path;
         private @Nullable DirectoryStream<Path> stream;
@@ -198,7 +210,7 @@ public final class LocalSide implements SyncSide {
             hasMore = false;
             List<TreeItem> items = new ArrayList<>();
             run.transfers().run(show(path), () -> {
-                while (files.hasNext() && !(isOfPut && items.size() == NAMES_PER_PART)) {
+                while (files.hasNext() && items.size() < (isOfPut ? NAMES_PER_PART : NAMES_PER_MERGED_PART)) {
                     addChild(items, path + files.next().getFileName());
                 }
                 hasMore = files.hasNext();
@@ -206,7 +218,7 @@ public final class LocalSide implements SyncSide {
             if (!hasMore) {
                 run.transfers().run(show(path), Objects.requireNonNull(stream)::close);
             }
-            items.sort(Comparator.comparing(TreeItem::path, StoreLimits.KEY_ORDER));
+            items.sort(BY_PATH);
             return items.iterator();
         }
     }

@@ -1,5 +1,6 @@
 package io.moorage.cli.files;
 
+import com.google.common.base.Strings;
 import com.google.common.base.Suppliers;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.sdk.http.ApiException;
@@ -25,7 +26,10 @@ public final class LostFiles {
 
     /** All paths must be in one volume. */
     public LostFiles(TransferRun run, List<RemotePath> tops) {
-        this(tops, after -> run.api().volumes().unreadable(tops.get(0).volume(), after), run::warn);
+        this(
+                tops,
+                after -> run.api().volumes().unreadable(tops.get(0).volume(), commonDirectory(tops), after),
+                run::warn);
     }
 
     LostFiles(List<RemotePath> tops, Function<String, CheckReport.Unreadable> pageAfter, Consumer<String> warn) {
@@ -34,6 +38,13 @@ public final class LostFiles {
 
     boolean contains(String key) {
         return keys.get().contains(key);
+    }
+
+    /** A grant for a prefix covers the search in this directory, but not that in the whole volume. */
+    private static String commonDirectory(List<RemotePath> tops) {
+        String common =
+                tops.stream().map(RemotePath::key).reduce(Strings::commonPrefix).orElse("");
+        return common.substring(0, common.lastIndexOf('/') + 1);
     }
 
     /** Returns a position shortly before a key, because a page begins after its position. */
@@ -71,9 +82,8 @@ public final class LostFiles {
                 }
             }
         } catch (ApiException e) {
-            // Earlier servers lack the route, and a grant for a prefix does not cover it. A warning of either would
-            // come on every run.
-            if (e.status() == 0 || (e.status() >= 500 && e.status() != 501)) {
+            // Earlier servers lack the route, or refuse it to a grant for a prefix. A warning would come on every run.
+            if (e.status() == 0 || e.status() == 429 || (e.status() >= 500 && e.status() != 501)) {
                 warn.accept("lost files in volume " + tops.get(0).volume()
                         + " are not mended, because they cannot be listed: " + e.getMessage());
             }

@@ -7,14 +7,18 @@ import io.moorage.sdk.WriteOptions;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.RequestBody;
 import io.moorage.sdk.model.FileInfo;
+import io.moorage.sdk.model.S3Fields;
 import java.io.InputStream;
 import java.util.Base64;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 
 /** Copies single entries into a volume. The bytes from another volume pass through this process. Thread-safe. */
 @NullMarked
 public final class RemoteCopy {
+    private static final String FIELDS = "S3 headers or tags";
+
     private final TransferRun run;
     private final VolumeSide volume;
 
@@ -30,13 +34,32 @@ public final class RemoteCopy {
             source.files(run.api()).copy(source.key(), target.key(), replaces);
         } else {
             WriteOptions options = describe(source, file, replaces ? WriteOptions.NONE : WriteOptions.ifAbsent());
-            target.files(run.api()).put(target.key(), body(source, file), options);
+            S3Fields fields = readableFields(run, source, file);
+            boolean hasFields = !fields.equals(S3Fields.NONE);
+            FileInfo stored = target.files(run.api())
+                    .put(target.key(), body(source, file), hasFields ? options.withS3(fields) : options);
+            if (hasFields && stored.s3() == null) {
+                run.transfers()
+                        .addNotCarried(
+                                FIELDS, LocalOwners.FORMER_RELEASE, "run `sync` after the update", source.toString());
+            }
         }
         if (!file.isDirectory()) {
             run.progress().moved(file.size());
             run.progress().fileDone();
             run.transfers().addDone(file.size());
         }
+    }
+
+    /** Returns the headers and tags that a copy gets, and reports if the source has more. */
+    static S3Fields readableFields(TransferRun run, RemotePath source, FileInfo file) {
+        S3Fields fields = Objects.requireNonNullElse(file.s3(), S3Fields.NONE);
+        if (fields.incomplete()) {
+            run.transfers()
+                    .addNotCarried(
+                            FIELDS, "you may not read all of them", "ask for s3:GetObjectTagging", source.toString());
+        }
+        return new S3Fields(fields.headers(), fields.latin1(), fields.tags(), false);
     }
 
     private WriteOptions describe(RemotePath source, FileInfo file, WriteOptions condition) {

@@ -1,16 +1,20 @@
 package io.moorage.cli.files;
 
+import com.google.common.collect.Iterators;
 import io.moorage.protocol.Reasons;
 import io.moorage.sdk.model.Wire;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -66,10 +70,9 @@ final class Spool<T> {
             unwrittenBytes = 0;
         }
 
-        private List<String> read(Block block) throws IOException {
-            byte[] bytes = Channels.newInputStream(Objects.requireNonNull(file).position(block.position))
+        private byte[] read(Block block) throws IOException {
+            return Channels.newInputStream(Objects.requireNonNull(file).position(block.position))
                     .readNBytes(block.length);
-            return new String(bytes, StandardCharsets.UTF_8).lines().toList();
         }
 
         @Override
@@ -106,12 +109,40 @@ final class Spool<T> {
     }
 
     void forEach(Consumer<T> action) throws IOException {
+        iterator().forEachRemaining(action);
+    }
+
+    private Iterator<T> iterator() throws IOException {
         storage.flush();
-        first.forEach(action);
-        for (Block block : blocks) {
-            for (String line : storage.read(block)) {
-                action.accept(Wire.JSON.readValue(line, type));
-            }
+        return Iterators.concat(first.iterator(), Iterators.concat(Iterators.transform(blocks.iterator(), this::read)));
+    }
+
+    private Iterator<T> read(Block block) {
+        try {
+            return Wire.JSON.readerFor(type).readValues(storage.read(block));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
         }
+    }
+
+    /** Merges sorted parts. All but the last are spooled, and then take one block of memory each. */
+    static <T> Iterator<T> merge(Storage storage, Class<T> type, Iterator<Iterator<T>> parts, Comparator<T> order) {
+        List<Iterator<T>> sorted = new ArrayList<>();
+        try {
+            while (parts.hasNext()) {
+                Iterator<T> part = parts.next();
+                if (parts.hasNext()) {
+                    Spool<T> spool = new Spool<>(storage, type);
+                    while (part.hasNext()) {
+                        spool.add(part.next());
+                    }
+                    part = spool.iterator();
+                }
+                sorted.add(part);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return sorted.size() == 1 ? sorted.get(0) : Iterators.mergeSorted(sorted, order);
     }
 }

@@ -99,7 +99,7 @@ final class SyncPlan {
         this.comparison = comparison;
         this.deletion = deletion;
         this.deletes = deletion.isWanted();
-        this.surplus = new TreeRemoval(run, comparison.target(), kind == Kind.SYNC);
+        this.surplus = new TreeRemoval(run, comparison.target());
     }
 
     SyncSide source() {
@@ -122,6 +122,11 @@ final class SyncPlan {
             }
             throw Failure.usage(local.show("") + " is Moorage's own directory; "
                     + (kind == Kind.PUT ? "exclude it, or " : "") + "choose another source");
+        }
+        if (source() instanceof LocalSide local) {
+            local.dataDirectoryAbove()
+                    .ifPresent(data -> run.warn(local.show("") + " is in Moorage's own directory " + data
+                            + ", so its copy may hold keys, and is no usable backup"));
         }
         PeekingIterator<TreeItem> sources = Iterators.peekingIterator(
                 kind == Kind.REMOVE ? Collections.<TreeItem>emptyIterator() : source().list());
@@ -192,6 +197,9 @@ final class SyncPlan {
         if (kind != Kind.REMOVE && path.isEmpty() && (from == null || isWholeVolume(comparison.target()))) {
             return;
         }
+        if (!excludes.isEmpty() && (from != null ? source() : target()) instanceof VolumeSide volume) {
+            excludes.noteKey(volume.resolve("").key(), path);
+        }
         if (isExcluded.test(path) || fileAbove(path, Found.LEFT_OUT).isPresent() || isInDataDirectory(path)) {
             if (to != null) {
                 fileAbove(path, Found.IN_SOURCE)
@@ -233,6 +241,19 @@ final class SyncPlan {
             untouched.push(from);
         }
         Lack lack = to == null ? Lack.ALL : comparison.compare(from, to);
+        if (source() instanceof VolumeSide volume && target() instanceof VolumeSide other) {
+            if (lack == Lack.NOTHING) {
+                RemoteCopy.readableFields(run, volume.resolve(from.path()), from.info());
+            } else if (volume.wouldShareLostBytes(from, other, to != null)) {
+                run.transfers()
+                        .addFailure(
+                                volume.show(from.path()),
+                                Failure.of(
+                                        ExitCode.FAILED,
+                                        "not copied, because its bytes cannot be read; restore it, or exclude it"));
+                return;
+            }
+        }
         if (lack != Lack.NOTHING) {
             if (!isProbablyFetched(from)) {
                 changes++;

@@ -38,7 +38,7 @@ public final class Transfers implements AutoCloseable {
         void run() throws IOException;
     }
 
-    private record Loss(String what, String reason) {}
+    private record Loss(String what, String reason, String remedy) {}
 
     private record Affected(long count, String firstPath) {}
 
@@ -174,9 +174,13 @@ public final class Transfers implements AutoCloseable {
     }
 
     /** Records a file that was transferred without some of its properties. @param what a plural, such as "owners" */
-    synchronized void addNotCarried(String what, String reason, String path) {
+    void addNotCarried(String what, String reason, String path) {
+        addNotCarried(what, reason, "--no-owners transfers without them", path);
+    }
+
+    synchronized void addNotCarried(String what, String reason, String remedy, String path) {
         notCarried.merge(
-                new Loss(what, reason),
+                new Loss(what, reason, remedy),
                 new Affected(1, path),
                 (former, one) -> new Affected(former.count + 1, former.firstPath));
     }
@@ -185,7 +189,7 @@ public final class Transfers implements AutoCloseable {
     public synchronized void warnOfNotCarried() {
         notCarried.forEach((loss, affected) -> warn.accept(loss.what + " were not carried for " + affected.firstPath
                 + (affected.count > 1 ? " and " + (affected.count - 1) + " more" : "") + ": " + loss.reason
-                + "; --no-owners transfers without them"));
+                + "; " + loss.remedy));
     }
 
     /** Records a file that was not transferred. */

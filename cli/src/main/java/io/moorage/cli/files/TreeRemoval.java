@@ -21,15 +21,12 @@ final class TreeRemoval {
     /** The directories to delete that the listing has not left yet, the deepest first. */
     private final Deque<TreeItem> open = new ArrayDeque<>();
 
-    private final boolean isOfSync;
-
-    /** A sync prints each path that it deletes. A deletion that fails is reported, and the others continue. */
-    TreeRemoval(TransferRun run, SyncSide side, boolean isOfSync) {
+    /** Each deleted path is printed. A deletion that fails is reported, and the others continue. */
+    TreeRemoval(TransferRun run, SyncSide side) {
         this.run = run;
         this.side = side;
         this.files = new Spool<>(run.spools(), TreeItem.class);
         this.directories = new Spool<>(run.spools(), TreeItem.class);
-        this.isOfSync = isOfSync;
     }
 
     /** Calls of this method and {@link #keep} must come in the order of the listing. */
@@ -86,9 +83,7 @@ final class TreeRemoval {
                         "not deleted, because it has changed meanwhile or is not empty; run the command again");
             }
             run.transfers().addDeleted();
-            if (isOfSync) {
-                run.reportDeleted(shown);
-            }
+            run.reportDeleted(shown);
         });
     }
 }

@@ -6,6 +6,7 @@ import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.UncheckedExecutionException;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.PosixMetadata;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.sdk.FilesClient;
 import io.moorage.sdk.WriteOptions;
 import io.moorage.sdk.http.ApiException;
@@ -66,6 +67,28 @@ public final class VolumeSide implements SyncSide {
 
     boolean isLost(TreeItem item) {
         return lost.contains(item.info().key());
+    }
+
+    /** A copy inside a volume shares the bytes without reading them, so it would succeed for a lost file, and replace a good one. */
+    boolean wouldShareLostBytes(TreeItem item, VolumeSide target, boolean replaces) {
+        if (item.size() == 0 || !top.volume().equals(target.top.volume())) {
+            return false;
+        }
+        if (top.state().isEmpty() && !top.key().startsWith(".snapshot/")) {
+            return isLost(item);
+        }
+        // The list of lost files does not cover earlier states. The server reads small files itself.
+        try {
+            if (replaces && item.size() > StoreLimits.MAX_INLINE_BYTES) {
+                checkReadable(item);
+            }
+            return false;
+        } catch (IOException e) {
+            return true;
+        } catch (ApiException e) {
+            // A file with a customer's key is refused, but can be copied.
+            return e.status() / 100 != 4;
+        }
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.moorage.cli.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.SyncSide.ItemType;
@@ -14,9 +15,11 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -67,6 +70,19 @@ class SyncPartsTest {
 
     private static TreeItem remote(long version) {
         return new TreeItem("a/", ItemType.DIRECTORY, 0, null, -1, version, NOW, FileInfo.ofImpliedDirectory("a/"));
+    }
+
+    @Test
+    void sortedPartsAreMergedThroughTheTemporaryFile() throws IOException {
+        List<String> names =
+                new Random(93).longs(70_001).mapToObj(Long::toString).toList();
+        Iterator<Iterator<String>> parts = Lists.partition(names, 25_000).stream()
+                .map(part -> part.stream().sorted().iterator())
+                .iterator();
+        try (Spool.Storage storage = new Spool.Storage()) {
+            assertThat(Lists.newArrayList(Spool.merge(storage, String.class, parts, Comparator.naturalOrder())))
+                    .isEqualTo(names.stream().sorted().toList());
+        }
     }
 
     @Test

@@ -85,8 +85,8 @@ public final class Logins {
         try {
             Principal found = host.authenticator().signIns().resume(origin);
             Principal user = found.withCredential(way + ", " + found.credential());
-            exchange.setAuthorizerUncharged(
-                    new Authorizer(user, () -> PolicyRequest.conditions(exchange, user), host.policies()));
+            exchange.setAuthorizerUncharged(new Authorizer(
+                    user, () -> PolicyRequest.conditions(exchange, user, Optional.empty()), host.policies()));
             return true;
         } catch (InvalidTokenException e) {
             exchange.audit().setRefused(origin);

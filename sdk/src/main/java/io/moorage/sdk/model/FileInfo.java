@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param digests in base64, by algorithm
  * @param posix only in a mountable volume
  * @param content in base64; only in a listing that asks for contents
+ * @param s3 only if S3 has stored headers or tags with the entry
  */
 @NullMarked
 public record FileInfo(
@@ -28,7 +29,38 @@ public record FileInfo(
         Map<String, String> metadata,
         Map<String, String> digests,
         @Omitted @Nullable Posix posix,
-        @Omitted @Nullable String content) {
+        @Omitted @Nullable String content,
+        @Omitted @Nullable S3Fields s3) {
+    /** Describes an entry without stored headers and tags. */
+    public FileInfo(
+            String key,
+            String kind,
+            long size,
+            long version,
+            String etag,
+            @Nullable String contentType,
+            @Nullable Instant createdAt,
+            @Nullable Instant modifiedAt,
+            Map<String, String> metadata,
+            Map<String, String> digests,
+            @Nullable Posix posix,
+            @Nullable String content) {
+        this(
+                key,
+                kind,
+                size,
+                version,
+                etag,
+                contentType,
+                createdAt,
+                modifiedAt,
+                metadata,
+                digests,
+                posix,
+                content,
+                null);
+    }
+
     /**
      * What mounts show of a file.
      *

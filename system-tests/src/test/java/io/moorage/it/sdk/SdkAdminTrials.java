@@ -102,6 +102,7 @@ record SdkAdminTrials(SdkTrials trials, ApiServerFixture server) {
         trials.read(
                 api -> api.volumes().checkAllContents(volume, progress -> {}).next());
         trials.read(api -> api.volumes().unreadable(volume, ""));
+        trials.read(api -> api.volumes().unreadable(volume, "docs/", ""));
         trials.read(api -> api.volumes().unlockedVersions(volume, ""));
         trials.read(api -> api.volumes().exclusiveMounts(volume));
         trials.read(api -> api.volumes().members(volume).group());

@@ -163,13 +163,19 @@ public record PolicyRequest(
     /**
      * The condition keys of a request to the JSON APIs, with their values. It has none of S3's: a client could add headers
      * and parameters that these APIs ignore.
+     *
+     * @param stored the headers of S3 that the request does store, which count as they do for PutObject
      */
-    public static Map<String, String> conditions(HttpExchange exchange, Principal principal) {
+    public static Map<String, String> conditions(HttpExchange exchange, Principal principal, Optional<Headers> stored) {
         RequestHead head = RequestHead.of(exchange.context().req(), Instant.now());
         Map<String, String> context = conditions(head, exchange.client(), principal);
         context.keySet()
                 .removeIf(key ->
                         !key.startsWith("aws:") && !key.equals("s3:TlsVersion") && !key.equals("s3:ResourceAccount"));
+        stored.ifPresent(headers -> {
+            optionsWithKeys(headers).forEach((header, value) -> context.put(keyOf(header), value));
+            headers.first("x-amz-tagging").ifPresent(tags -> addTags(tags, context));
+        });
         return context;
     }
 

@@ -22,7 +22,7 @@ public final class Headers {
         this.latin1 = latin1;
     }
 
-    Headers withLatin1(Set<String> names) {
+    public Headers withLatin1(Set<String> names) {
         return new Headers(fields, Set.copyOf(names));
     }
 

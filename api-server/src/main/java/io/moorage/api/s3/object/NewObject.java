@@ -97,10 +97,15 @@ public record NewObject(String contentType, List<MetadataItem> metadata, List<Me
 
     /** All attributes to store with the object, except for its encryption. */
     public List<MetadataItem> attributes(ContentFacts facts) {
-        List<MetadataItem> all = new ArrayList<>(attributes);
+        List<MetadataItem> all = attributesWithTags();
         if (facts.isWorthStoring()) {
             all.add(StoredObject.item(StoredObject.CONTENT_FACTS, facts.encode()));
         }
+        return all;
+    }
+
+    List<MetadataItem> attributesWithTags() {
+        List<MetadataItem> all = new ArrayList<>(attributes);
         if (tags.size() > 0) {
             all.add(StoredObject.item(StoredObject.TAGS, tags.toHeader()));
         }

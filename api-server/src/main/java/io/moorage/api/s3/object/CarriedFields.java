@@ -1,0 +1,133 @@
+package io.moorage.api.s3.object;
+
+import com.google.common.base.Splitter;
+import io.moorage.api.errors.Problem;
+import io.moorage.api.http.HttpExchange;
+import io.moorage.api.s3.bucket.Tags;
+import io.moorage.api.s3.http.Headers;
+import io.moorage.api.s3.http.S3Exception;
+import io.moorage.api.security.Authorizer;
+import io.moorage.api.security.Authorizer.Permission;
+import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.api.users.Users.AccessGrant.Access;
+import io.moorage.protocol.PercentCoding;
+import io.moorage.protocol.config.Documents;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.sdk.model.S3Fields;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shows an object's stored headers and tags to the REST API, and takes them from it, so that a copy into another volume keeps them. S3's
+ * own rules decide which values are valid, and who may read them.
+ */
+@NullMarked
+public final class CarriedFields {
+    private static final String HEADER = "X-Moorage-S3";
+    private static final Permission READ_TAGS = new Permission("s3:GetObjectTagging", Access.READ_ONLY);
+
+    /** The attribute that holds each header, by the header's name in lower case. */
+    private static final Map<String, String> ATTRIBUTES = new TreeMap<>();
+
+    static {
+        StoredObject.STORED_HEADERS.forEach(
+                (header, attribute) -> ATTRIBUTES.put(header.toLowerCase(Locale.ROOT), attribute));
+        ATTRIBUTES.put("x-amz-website-redirect-location", StoredObject.REDIRECT);
+    }
+
+    private CarriedFields() {}
+
+    /**
+     * Returns the fields of an entry that the sender may read; null if the entry has none.
+     *
+     * @param key as policies name it, which is without the path of a snapshot
+     */
+    public static @Nullable S3Fields shown(Entry entry, Authorizer authorizer, String volume, String key) {
+        S3Fields all = entry.getAttributesCount() == 0 ? S3Fields.NONE : of(new StoredObject(entry));
+        if (all.equals(S3Fields.NONE)) {
+            return null;
+        }
+        Scope scope = Scope.object(volume, key, () -> Optional.of(entry));
+        if (!authorizer.allows(Permission.READ, scope)) {
+            return new S3Fields(Map.of(), List.of(), Map.of(), true);
+        }
+        return all.tags().isEmpty() || authorizer.allows(READ_TAGS, scope)
+                ? all
+                : new S3Fields(all.headers(), all.latin1(), Map.of(), true);
+    }
+
+    private static S3Fields of(StoredObject object) {
+        Map<String, String> headers = new TreeMap<>();
+        ATTRIBUTES.forEach(
+                (header, attribute) -> object.attribute(attribute).ifPresent(value -> headers.put(header, value)));
+        List<String> latin1 = object.attribute(StoredObject.LATIN1)
+                .map(Splitter.on(',')::splitToList)
+                .orElse(List.of());
+        return new S3Fields(headers, latin1, object.tags().tags(), false);
+    }
+
+    /** Returns the attributes that a PUT asks to store. Throws a {@link Problem} if S3 would refuse them. */
+    public static List<MetadataItem> attributes(HttpExchange exchange) {
+        return asHeaders(exchange)
+                .map(headers -> NewObject.of(headers).attributesWithTags())
+                .orElse(List.of());
+    }
+
+    /** Returns the headers of the PutObject that would store the same fields as this request; empty if it stores none. */
+    public static Optional<Headers> asHeaders(HttpExchange exchange) {
+        String value = exchange.context().header(HEADER);
+        if (value == null || !exchange.context().req().getMethod().equals("PUT")) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(asHeaders(Documents.readJson(
+                    PercentCoding.decode(value).getBytes(StandardCharsets.UTF_8), S3Fields.class, "it")));
+        } catch (IOException | IllegalArgumentException | S3Exception e) {
+            throw Problem.invalid(HEADER + " must be percent-encoded JSON, such as"
+                    + " {\"headers\":{\"cache-control\":\"no-store\"},\"tags\":{\"team\":\"web\"}}: " + e.getMessage());
+        }
+    }
+
+    private static Headers asHeaders(@Nullable S3Fields fields) {
+        if (fields == null || fields.incomplete()) {
+            throw new IllegalArgumentException("it must be an object, and 'incomplete' cannot be stored");
+        }
+        Map<String, String> headers = withValues("headers", fields.headers());
+        headers.forEach((name, text) -> {
+            if (!ATTRIBUTES.containsKey(name)) {
+                throw new IllegalArgumentException("the header '" + name + "' is none of " + ATTRIBUTES.keySet());
+            }
+            Headers.checkField(name, text);
+        });
+        List<String> latin1 = Objects.requireNonNullElse(fields.latin1(), List.of());
+        for (String name : latin1) {
+            if (name == null || !(ATTRIBUTES.containsKey(name) || name.equals("content-type"))) {
+                throw new IllegalArgumentException("latin1 has '" + name + "', which is no stored header");
+            }
+        }
+        Tags tags = new Tags(withValues("tags", fields.tags()));
+        if (tags.size() > 0) {
+            // Parsing checks the limits.
+            headers.put("x-amz-tagging", Tags.parseHeader(tags.toHeader()).toHeader());
+        }
+        return Headers.of().with(headers).withLatin1(Set.copyOf(latin1));
+    }
+
+    private static Map<String, String> withValues(String field, @Nullable Map<String, String> given) {
+        Map<String, String> copy = given == null ? new TreeMap<>() : new TreeMap<>(given);
+        if (copy.containsValue(null)) {
+            throw new IllegalArgumentException("a value of '" + field + "' is null; give a text");
+        }
+        return copy;
+    }
+}
