@@ -6,7 +6,8 @@
 #   bench/damage.sh 300 17                   five minutes, from seed 17
 #   bench/damage.sh 0 17 SERVE               one round
 #   bench/damage.sh 300 17 SERVE BLOB FLIP   only such damage; an unknown word lists all
-#   MOORAGE=other/moorage bench/damage.sh    the servers of another build
+#   bench/damage.sh 300 17 RECOVERY          lagging members, filling disks and damaged majorities; needs Linux and cc
+#   MOORAGE=other/moorage bench/damage.sh    the servers of another build, except for RECOVERY
 #   MOORAGE_NO_BUILD=1 bench/damage.sh       with the classes of the last build
 #
 # Later runs use the filled stores in DAMAGE_DIRECTORY again, so that a seed hits the same bytes. Delete it for a new fill.
@@ -20,6 +21,11 @@ if [ -z "${MOORAGE_NO_BUILD:-}" ]; then ./mvnw -q -pl system-tests -am -DskipTes
 classpath=$(printf '%s:' "$PWD"/system-tests/target/test-classes "$PWD"/*/target/classes)$(cat system-tests/target/test.classpath)
 
 mkdir -p "$work"
+if [ "${3:-}" = RECOVERY ]; then
+  cc -shared -fPIC -O -Wall -o "$work/filling-disks.so" bench/filling-disks.c -ldl
+  LD_PRELOAD=$(realpath "$work/filling-disks.so")
+  export LD_PRELOAD
+fi
 echo "each finding leaves its directory and a transcript in $work"
 AWS_EC2_METADATA_DISABLED=true exec "${JAVA_HOME:+$JAVA_HOME/bin/}java" -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
   -XX:ReservedCodeCacheSize=240m -Dlogback.configurationFile=moorage-cli-logback.xml -cp "$classpath" io.moorage.it.sweep.DamageSweep \
