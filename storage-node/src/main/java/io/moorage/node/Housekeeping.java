@@ -104,6 +104,7 @@ final class Housekeeping implements AutoCloseable {
         if (!config.network().isInProcess()) {
             forPeers(1000, "reconnecting to other nodes", peers::reconnect);
             forPeers(1000, "looking up the addresses of other nodes", raft::checkPeerAddresses);
+            forPeers(1000, "restoring lost terms", raft.lostTerms()::restore);
             forPeers(2000, "handing over from failed disks", () -> forEachReplica(faults::handOver));
             add(SLOW_ROUND_MS, 3 * SLOW_ROUND_MS, "checking for superseded groups", raft::checkSupersession);
         }
@@ -195,8 +196,6 @@ final class Housekeeping implements AutoCloseable {
                             "only " + space.freeBytes()
                                     + " bytes are free, too few to write its log: delete other files "
                                     + "from the disk, or give the node a larger one");
-        } else if (raft.stopped().hasEmptyTermFile(group) && hasRoomToReopen()) {
-            raft.stopped().stopForSpace(group, "its term could not be written; it opens again by itself");
         }
     }
 

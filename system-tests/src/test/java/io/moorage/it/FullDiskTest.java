@@ -130,23 +130,16 @@ class FullDiskTest {
                         .group(volume.volume().group())
                         .flatMap(GroupSnapshot::fullDisk))
                 .hasValueSatisfying(why -> assertThat(why).contains("the disk of node node-" + follower + " is full"));
+        await().atMost(LIMIT).until(() -> replica(follower).getLastLogIndex() > 0);
         for (int i = 0; i < 200; i++) {
             put(volume, "while-full-" + i, content(60_000 + i), CallOptions.DEFAULT);
         }
         put(volume, "large-3", content(5_000_003), CallOptions.DEFAULT);
 
-        // Ratis leaves this file empty if the term changes while the disk is full.
+        // A replica that reopens must also cope with a damaged term file.
         Files.write(termFile(follower), new byte[0]);
         empty(follower);
         assertCompleteWithoutPeers(follower, 200);
-    }
-
-    @Test
-    void aTermIsWrittenAgainIfTheDiskWasFullOnlyForAMoment() throws Exception {
-        start("32MiB");
-        Path file = Files.write(termFile((leader + 1) % 3), new byte[0]);
-        await().atMost(LIMIT).untilAsserted(() -> assertThat(file).content().containsPattern("term=[1-9]"));
-        await().atMost(LIMIT).until(() -> replica((leader + 1) % 3).getState() == ReplicaState.REPLICA_STATE_READY);
     }
 
     private Path termFile(int node) {

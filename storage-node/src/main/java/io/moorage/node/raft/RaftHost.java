@@ -17,6 +17,7 @@ import io.moorage.node.raft.log.LogInspection;
 import io.moorage.node.raft.log.LogReader;
 import io.moorage.node.raft.membership.EncryptedReplicas;
 import io.moorage.node.raft.membership.GroupMembership;
+import io.moorage.node.raft.membership.LostTerms;
 import io.moorage.node.raft.membership.MajorityCheck;
 import io.moorage.node.raft.membership.StoppedReplicas;
 import io.moorage.node.raft.ratis.PeerAddressWatch;
@@ -89,6 +90,7 @@ public final class RaftHost implements AutoCloseable {
     private final LogFloors floors;
     private final StoppedReplicas stopped;
     private final GroupMembership membership;
+    private final LostTerms lostTerms;
     private final EncryptedReplicas encrypted;
     private final SupersededGroups superseded;
     private final QuorumLossRecovery recovery;
@@ -120,7 +122,7 @@ public final class RaftHost implements AutoCloseable {
         locked.removeAll(problems.keySet());
         try {
             problems.putAll(inspection.run());
-            keepOnlyCopiesClosed(problems, lockedLogs);
+            keepClosed(problems, lockedLogs);
             this.server = RaftServer.newBuilder()
                     .setServerId(RaftPeerId.valueOf(groups.nodeId()))
                     .setProperties(RatisSettings.of(config, directory.raft(), directory.removed()))
@@ -145,6 +147,7 @@ public final class RaftHost implements AutoCloseable {
                 client,
                 new MajorityCheck(resources.peers()),
                 superseded::contains);
+        this.lostTerms = new LostTerms(stopped, membership, resources.peers(), groups.nodeId());
         this.encrypted = new EncryptedReplicas(
                 groups,
                 stopped,
@@ -168,18 +171,19 @@ public final class RaftHost implements AutoCloseable {
                 resources.proposals(),
                 System::nanoTime,
                 config.raft().electionTimeout());
-        this.recovery =
-                new QuorumLossRecovery(groups, stopped, membership, resources.peers(), supersession, superseded);
+        this.recovery = new QuorumLossRecovery(
+                groups, stopped, membership, encrypted, resources.peers(), supersession, superseded);
     }
 
     /** A node that is the whole store refuses to start. A node of a cluster starts, because other groups depend on it. */
-    private void keepOnlyCopiesClosed(Map<UUID, LogInspection.Problem> problems, LockedLogs lockedLogs)
-            throws IOException {
+    private void keepClosed(Map<UUID, LogInspection.Problem> problems, LockedLogs lockedLogs) throws IOException {
         List<String> refusals = new ArrayList<>();
         for (Map.Entry<UUID, LogInspection.Problem> problem : problems.entrySet()) {
             if (problem.getValue().isOnlyCopy()) {
                 refusals.add(
                         "group " + problem.getKey() + ": " + problem.getValue().reason());
+            }
+            if (!problem.getValue().needsQuarantine()) {
                 lockedLogs.hide(problem.getKey());
             }
         }
@@ -242,12 +246,11 @@ public final class RaftHost implements AutoCloseable {
     public List<ReplicaInfo> describeStopped() {
         List<ReplicaInfo> all = new ArrayList<>();
         stopped.status().forEach((group, status) -> {
-            ReplicaInfo.Builder info = ReplicaInfo.newBuilder()
+            ReplicaInfo.Builder info = stopped.describeLog(group).toBuilder()
                     .setGroupId(GroupId.bytes(group))
                     .setState(status.state())
                     .setReason(status.reason());
             superseded.predecessors(group).forEach(former -> info.addPredecessors(GroupId.bytes(former)));
-            stopped.closedLog(group).ifPresent(info::setClosedLog);
             encrypted.describe(group, info);
             all.add(info.build());
         });
@@ -262,6 +265,10 @@ public final class RaftHost implements AutoCloseable {
     public GroupMembership membership() {
         onActivity.run();
         return membership;
+    }
+
+    public LostTerms lostTerms() {
+        return lostTerms;
     }
 
     public QuorumLossRecovery recovery() {
@@ -407,6 +414,8 @@ public final class RaftHost implements AutoCloseable {
     public void close() throws IOException {
         groups.close();
         server.close();
+        // Ratis does not close a replica whose start has failed.
+        groups.ids().forEach(groups::discard);
         inspection.recordEnds();
     }
 

@@ -160,8 +160,7 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
     public void createGroup(CreateGroupRequest request, StreamObserver<CreateGroupResponse> observer) {
         GrpcCalls.answer(executor, observer, () -> {
             UUID group = GrpcCalls.groupId(request.getGroupId());
-            if (request.getPredecessorsCount() > 0
-                    && ErasureCode.of(new GroupId(group)).isPresent()) {
+            if (request.getPredecessorsCount() > 0) {
                 raft.recovery()
                         .rejoin(
                                 group,

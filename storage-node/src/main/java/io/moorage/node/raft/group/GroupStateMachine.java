@@ -1,6 +1,8 @@
 package io.moorage.node.raft.group;
 
+import io.moorage.node.raft.log.LogDirectory;
 import io.moorage.node.raft.log.LogRewrite;
+import io.moorage.node.raft.log.TermFile;
 import io.moorage.node.raft.ratis.UpdaterSignal;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.rpc.CallException;
@@ -9,7 +11,9 @@ import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.CommandBatch;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -58,6 +62,7 @@ final class GroupStateMachine extends BaseStateMachine {
 
     private final LocalGroups groups;
     private final Replica replica;
+    private volatile Path log;
     private volatile Proposer proposer;
     private volatile ReadIndex readIndex;
     private volatile SnapshotFlusher flusher;
@@ -78,9 +83,11 @@ final class GroupStateMachine extends BaseStateMachine {
     @Override
     public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage storage) throws IOException {
         super.initialize(server, groupId, storage);
+        log = storage.getStorageDir().getRoot().toPath();
+        TermFile.install(storage, e -> replica.fail("the term cannot be written: " + Reasons.of(e), e));
         getLifeCycle().startAndTransition(() -> {
             replica.open();
-            LogRewrite.trackKeys(storage.getStorageDir().getRoot().toPath(), replica.logCipher());
+            LogRewrite.trackKeys(log, replica.logCipher());
             flusher = groups.newSnapshotFlusher(replica);
             // A member that is being rewritten must catch up from the log: a copy of this state has the former key.
             flusher.deferWhile(replica::usesFormerKey);
@@ -217,6 +224,19 @@ final class GroupStateMachine extends BaseStateMachine {
     /** @throws IOException if the division has been removed */
     private RaftServer.Division division() throws IOException {
         return getServer().join().getDivision(getGroupId());
+    }
+
+    /** Called after Ratis has tried to store the members. If that has failed, the entry stays unapplied, so that the log keeps it. */
+    @Override
+    public void notifyConfigurationChanged(long term, long index, RaftProtos.RaftConfigurationProto members) {
+        try {
+            LogDirectory.ensureMembers(log, term, index, members);
+        } catch (IOException e) {
+            replica.halt("the members cannot be written: " + Reasons.of(e), e);
+            if (!isClosing()) {
+                throw new UncheckedIOException(e);
+            }
+        }
     }
 
     /** Called for entries without commands, such as membership changes. */

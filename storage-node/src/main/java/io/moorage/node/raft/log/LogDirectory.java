@@ -5,14 +5,14 @@ import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.thirdparty.com.google.protobuf.InvalidProtocolBufferException;
@@ -65,7 +65,55 @@ public final class LogDirectory {
                 .setIndex(index)
                 .setConfigurationEntry(configuration)
                 .build();
+        write(log, entry);
+    }
+
+    private static void write(Path log, LogEntryProto entry) throws IOException {
         DurableFiles.write(log.resolve("current").resolve(CONFIGURATION), entry.toByteArray());
+    }
+
+    /** Writes a membership unless the file has it, or a later one. Ratis ignores a failed write, which leaves the file empty or outdated. */
+    public static void ensureMembers(Path log, long term, long index, RaftConfigurationProto members)
+            throws IOException {
+        LogEntryProto stored = read(log);
+        if (!stored.hasConfigurationEntry() || stored.getIndex() < index) {
+            write(
+                    log,
+                    LogEntryProto.newBuilder()
+                            .setTerm(term)
+                            .setIndex(index)
+                            .setConfigurationEntry(members)
+                            .build());
+        }
+    }
+
+    /**
+     * Replaces a damaged file by the last membership in the log that is known to be committed, or else by the first. Ratis writes the later ones when
+     * it applies them. The first one gets no index, because a leader may yet replace its entry.
+     */
+    static void mendMembers(Path log, List<LogEntryProto> logged, long commitIndex) throws IOException {
+        if (!logged.isEmpty()) {
+            write(
+                    log,
+                    logged.stream()
+                            .filter(entry -> entry.getIndex() <= commitIndex)
+                            .reduce((earlier, later) -> later)
+                            .orElse(logged.get(0).toBuilder()
+                                    .setIndex(BEFORE_THE_LOG)
+                                    .build()));
+        }
+    }
+
+    /** Returns the old and new members of the stored membership, and of all later ones in the log. A node may appear several times. */
+    static List<Member> readPossibleMembers(Path log) throws IOException {
+        LogEntryProto stored = read(log);
+        return Stream.concat(
+                        Stream.of(stored),
+                        new LogFiles(log).memberships().stream().filter(entry -> entry.getIndex() > stored.getIndex()))
+                .map(LogEntryProto::getConfigurationEntry)
+                .flatMap(each -> Stream.concat(each.getOldPeersList().stream(), each.getPeersList().stream()))
+                .map(LogDirectory::member)
+                .toList();
     }
 
     /** Writes the members of a group's only copy again, unless they are right. The file has no checksum. */
@@ -84,23 +132,31 @@ public final class LogDirectory {
 
     /** Returns the latest membership that was committed here, or else the first one; empty if the replica has yet to join, or it is damaged. */
     public static List<Member> readMembers(Path log) throws IOException {
-        Path file = log.resolve("current").resolve(CONFIGURATION);
-        List<Member> members = new ArrayList<>();
-        if (Files.exists(file)) {
-            try (InputStream in = Files.newInputStream(file)) {
-                LogEntryProto.parseFrom(in)
-                        .getConfigurationEntry()
-                        .getPeersList()
-                        .forEach(peer -> members.add(RatisClient.member(RaftPeer.newBuilder()
-                                .setId(peer.getId())
-                                .setAddress(peer.getAddress())
-                                .setClientAddress(peer.getClientAddress())
-                                .setPriority(peer.getPriority())
-                                .build())));
-            } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-                return List.of();
-            }
+        try {
+            return read(log).getConfigurationEntry().getPeersList().stream()
+                    .map(LogDirectory::member)
+                    .toList();
+        } catch (IllegalArgumentException e) {
+            return List.of();
         }
-        return members;
+    }
+
+    /** Returns an empty entry if the file is missing or damaged. */
+    private static LogEntryProto read(Path log) throws IOException {
+        Path file = log.resolve("current").resolve(CONFIGURATION);
+        try {
+            return LogEntryProto.parseFrom(Files.exists(file) ? Files.readAllBytes(file) : new byte[0]);
+        } catch (InvalidProtocolBufferException e) {
+            return LogEntryProto.getDefaultInstance();
+        }
+    }
+
+    private static Member member(RaftPeerProto peer) {
+        return RatisClient.member(RaftPeer.newBuilder()
+                .setId(peer.getId())
+                .setAddress(peer.getAddress())
+                .setClientAddress(peer.getClientAddress())
+                .setPriority(peer.getPriority())
+                .build());
     }
 }

@@ -1,6 +1,7 @@
 package io.moorage.node.raft.log;
 
 import io.moorage.node.disk.DurableFiles;
+import io.moorage.protocol.LogEnd;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,6 +10,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -58,6 +61,27 @@ final class LogFiles {
             }
         }
         segments.sort(Comparator.comparingLong(Segment::first).thenComparingLong(segment -> -segment.last()));
+    }
+
+    /** Returns the last entry of an undamaged log, or else of its state. Reads only the newest segments. */
+    static LogEnd readEnd(Path log, LogEnd state) throws IOException {
+        Map<Long, Path> newestFirst = new TreeMap<>(Comparator.reverseOrder());
+        for (Path file : LogInspection.list(log.resolve("current"))) {
+            Matcher name = NAME.matcher(file.getFileName().toString());
+            if (name.matches()) {
+                newestFirst.put(Long.parseLong(name.group(name.group(1) != null ? 1 : 2)), file);
+            }
+        }
+        LogEnd[] last = {LogEnd.NONE};
+        for (Map.Entry<Long, Path> segment : newestFirst.entrySet()) {
+            if (last[0].equals(LogEnd.NONE)) {
+                SegmentScan.read(
+                        segment.getValue(),
+                        segment.getKey(),
+                        entry -> last[0] = new LogEnd(entry.getTerm(), entry.getIndex()));
+            }
+        }
+        return state.isAfter(last[0]) ? state : last[0];
     }
 
     boolean isEmpty() {
@@ -144,6 +168,37 @@ final class LogFiles {
                     && segment.isOpen();
         }
         return hasEnd;
+    }
+
+    /** Returns the valid entries that set the members, the oldest first. */
+    List<LogEntryProto> memberships() throws IOException {
+        List<LogEntryProto> found = new ArrayList<>();
+        scan(entry -> {
+            if (entry.hasConfigurationEntry()) {
+                found.add(entry);
+            }
+        });
+        return found;
+    }
+
+    /** Index of the first entry that {@link #tidy} keeps; {@code Long.MAX_VALUE} if it keeps none. */
+    long firstKept(long appliedIndex) {
+        return chain(appliedIndex).stream().mapToLong(Segment::first).min().orElse(Long.MAX_VALUE);
+    }
+
+    /** The last entry of a log or its state, and the last one that the state reaches without a gap. */
+    record Ends(LogEnd last, LogEnd reached) {}
+
+    /** Counts the valid entries after damage too, as a salvage does. */
+    Ends findEnds(LogEnd state) throws IOException {
+        LogEnd[] last = {state};
+        LogEnd[] reached = {state};
+        scan(entry -> {
+            LogEnd at = new LogEnd(entry.getTerm(), entry.getIndex());
+            last[0] = at.isAfter(last[0]) ? at : last[0];
+            reached[0] = at.index() == reached[0].index() + 1 && at.isAfter(reached[0]) ? at : reached[0];
+        });
+        return new Ends(last[0], reached[0]);
     }
 
     /** Returns the consecutive segments that continue the state; none if they end before it. */

@@ -6,7 +6,6 @@ import io.moorage.node.replica.ReplicaData;
 import io.moorage.node.replica.StateDamage;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SystemFiles;
-import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -28,11 +27,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks the files of all replicas before Ratis opens them. Ratis 3.3 refuses to start if a single entry has a wrong checksum
- * ({@code docs/development/upstream/ratis.md#torn-log}), and takes a log that lacks files for a short one. There are three outcomes
+ * ({@code docs/development/upstream/ratis.md#torn-log}), and takes a log that lacks files for a short one. There are four outcomes
  * ({@code docs/development/design/recovery.md}):
  *
  * <ul>
  *   <li>A <b>torn</b> last write was never acknowledged. It is cut off, and the log is used.
+ *   <li>A member that has <b>lost only its term</b> stays closed and in place, until {@code LostTerms} has asked the other members.
  *   <li>A replica with a <b>damaged, missing or older</b> part ({@link ReplicaFiles}) lacks entries that this member has acknowledged. Its
  *       log is quarantined: renamed to {@code {group}.damaged}. The node starts without this replica, which has to be rebuilt as after
  *       the loss of a disk.
@@ -51,9 +51,23 @@ public final class LogInspection {
     private static final String OPEN_SEGMENT = "log_inprogress_";
     private static final Pattern GROUP = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
-    /** What is wrong with a replica. @param isOnlyCopy whether it cannot be rebuilt, and must not be quarantined */
-    public record Problem(String reason, boolean isOnlyCopy) {}
+    /**
+     * What is wrong with a replica.
+     *
+     * @param isOnlyCopy whether it cannot be rebuilt
+     * @param lacksOnlyTerm whether it can open after {@link #restoreTerm}
+     */
+    public record Problem(String reason, boolean isOnlyCopy, boolean lacksOnlyTerm) {
+        Problem(String reason, boolean isOnlyCopy) {
+            this(reason, isOnlyCopy, false);
+        }
 
+        public boolean needsQuarantine() {
+            return !isOnlyCopy && !lacksOnlyTerm;
+        }
+    }
+
+    private final ClosedLogs closedLogs;
     private final StorageDirectory directory;
     private final Path logs;
     private final Function<UUID, ReplicaData> replicas;
@@ -70,6 +84,7 @@ public final class LogInspection {
     public LogInspection(
             StorageDirectory directory, Function<UUID, ReplicaData> replicas, Member self, boolean isAlone) {
         this.directory = directory;
+        this.closedLogs = new ClosedLogs(directory);
         this.logs = directory.raft();
         this.replicas = replicas;
         this.self = self;
@@ -119,7 +134,7 @@ public final class LogInspection {
                 .toList();
     }
 
-    /** Checks all logs. Returns the only copies that cannot open, and the groups whose logs are quarantined, now or since an earlier start. */
+    /** Checks all logs. Returns the replicas that cannot open, and the groups whose logs are quarantined, now or since an earlier start. */
     public Map<UUID, Problem> run() throws IOException {
         Map<UUID, Problem> problems = new HashMap<>();
         for (Path log : list(logs)) {
@@ -131,11 +146,12 @@ public final class LogInspection {
                     DurableFiles.deleteTree(log);
                 } else {
                     problems.put(group, new Problem(reason(log), false));
+                    examineQuarantined(group);
                 }
             } else if (Files.isDirectory(log.resolve("current"))) {
                 UUID group = UUID.fromString(name);
                 Optional<Problem> problem = inspect(group);
-                if (problem.isPresent() && !problem.get().isOnlyCopy()) {
+                if (problem.isPresent() && problem.get().needsQuarantine()) {
                     LOG.error(
                             "group {}: {}; moving the log to {}",
                             group,
@@ -170,19 +186,28 @@ public final class LogInspection {
         return quarantine;
     }
 
-    /** Reads the members and the end of a closed log, also of a quarantined one. What cannot be read is left empty. */
-    public ClosedLog describe(UUID group) {
-        ClosedLog.Builder closed = ClosedLog.newBuilder();
-        try {
-            Path log = locate(logs, group);
-            LogFiles segments = new LogFiles(log);
-            closed.setLastIndex(Math.max(0, segments.end()))
-                    .setLastTerm(segments.lastTerm())
-                    .addAllMembers(LogDirectory.readMembers(log));
-        } catch (IOException e) {
-            LOG.warn("group {}: cannot read the log of its stopped replica: {}", group, e.toString());
+    /** A recovery needs to know what the replica still has. A failure must not keep the node from starting. */
+    private void examineQuarantined(UUID group) {
+        try (ReplicaData data = replicas.apply(group)) {
+            examine(group, data).mendMembers();
+        } catch (IOException | RuntimeException e) {
+            LOG.info("group {}: cannot examine its damaged replica: {}", group, e.toString());
         }
-        return closed.build();
+    }
+
+    private ReplicaFiles examine(UUID group, ReplicaData data) throws IOException {
+        ReplicaFiles files = new ReplicaFiles(directory, group, data);
+        closedLogs.noteState(group, files.state().term(), files.state().index(), data.damage());
+        return files;
+    }
+
+    public ClosedLogs closedLogs() {
+        return closedLogs;
+    }
+
+    /** Gives a closed replica a term, and a vote for itself, so that it votes for no candidate of that term. */
+    public void restoreTerm(UUID group, long term) throws IOException {
+        TermFile.write(logs.resolve(group.toString()), term, self.getNodeId());
     }
 
     /** Returns the directory of a group's log, which may be quarantined or missing. */
@@ -232,11 +257,18 @@ public final class LogInspection {
         if (!isOnlyCopy) {
             data.avoidDamage();
         }
-        ReplicaFiles files = new ReplicaFiles(directory, group, data);
+        ReplicaFiles files = examine(group, data);
+        files.mendMembers();
         long recordedEnd = readEnd(group);
         String reason = files.findProblem(recordedEnd, isOnlyCopy);
         if (!isOnlyCopy && !reason.isEmpty()) {
-            return Optional.of(new Problem(reason, false));
+            return Optional.of(
+                    files.lacksOnlyTerm(recordedEnd)
+                            ? new Problem(
+                                    "it has lost its term, but no data, and opens by itself when all other members answer",
+                                    false,
+                                    true)
+                            : new Problem(reason, false));
         }
         if (isOnlyCopy && (!reason.isEmpty() || data.damage().isAtLeast(StateDamage.Level.RECORDS))) {
             String found = reason.isEmpty() ? "its state is damaged" : reason;

@@ -8,13 +8,10 @@ import io.moorage.node.replica.ReplicaData;
 import io.moorage.node.replica.StateDirectory;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +20,6 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 final class ReplicaFiles {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFiles.class);
-    private static final Pattern TERM = Pattern.compile("^term=(\\d{1,18})$", Pattern.MULTILINE);
 
     private final StorageDirectory directory;
     private final UUID group;
@@ -39,8 +35,8 @@ final class ReplicaFiles {
     ReplicaFiles(StorageDirectory directory, UUID group, ReplicaData data) throws IOException {
         this.directory = directory;
         this.group = group;
-        this.log = directory.raft().resolve(group.toString());
-        this.termFile = log.resolve("current").resolve("raft-meta");
+        this.log = LogInspection.locate(directory.raft(), group);
+        this.termFile = TermFile.in(log);
         this.segments = new LogFiles(log);
         this.hasDataDirectory = Files.isDirectory(directory.group(group));
 
@@ -53,6 +49,49 @@ final class ReplicaFiles {
      * @param recordedEnd last log index at an orderly stop; -1 if there was none
      */
     String findProblem(long recordedEnd, boolean isOnlyCopy) throws IOException {
+        String problem = findLoss(recordedEnd, isOnlyCopy);
+        if (!problem.isEmpty()) {
+            return problem;
+        }
+        if (hasDamagedTerm()) {
+            return termFile + " is damaged";
+        }
+        if (isOnlyCopy && storedTerm() < segments.lastTerm()) {
+            return termFile + " is older than the log";
+        }
+        return isOnlyCopy && segments.isEmpty() && state.index() >= 0 && storedTerm() < state.term()
+                ? "the log in " + log + " is older than the state"
+                : "";
+    }
+
+    /** Whether a member is intact except for the content of its term file. A missing file suggests that others are missing too. */
+    boolean lacksOnlyTerm(long recordedEnd) throws IOException {
+        return hasDamagedTerm()
+                && findLoss(recordedEnd, false).isEmpty()
+                && !LogDirectory.readMembers(log).isEmpty();
+    }
+
+    private boolean hasDamagedTerm() throws IOException {
+        return Files.exists(termFile) && TermFile.read(log).isEmpty();
+    }
+
+    /** Restores a damaged list of members from the log, unless a state transfer has made those entries obsolete. */
+    void mendMembers() throws IOException {
+        if (LogDirectory.hasDamagedMembers(log)) {
+            // A replica with other damage never votes again, and needs its members only for a recovery.
+            long first = segments.findProblem(state.index()).isEmpty() ? segments.firstKept(state.index()) : 0;
+            LogDirectory.mendMembers(
+                    log,
+                    segments.memberships().stream()
+                            .filter(entry -> entry.getIndex() >= first)
+                            .toList(),
+                    Math.max(
+                            state.index(),
+                            LogFloors.read(directory, group).map(Floor::index).orElse(-1L)));
+        }
+    }
+
+    private String findLoss(long recordedEnd, boolean isOnlyCopy) throws IOException {
         if (!state.damage().isEmpty()) {
             return state.damage();
         }
@@ -70,20 +109,7 @@ final class ReplicaFiles {
         if (!Files.exists(termFile) && (!segments.isEmpty() || state.index() >= 0)) {
             return termFile + " is missing";
         }
-        if (Files.exists(termFile)
-                && !TERM.matcher(Files.readString(termFile, StandardCharsets.ISO_8859_1))
-                        .find()) {
-            return termFile + " is damaged";
-        }
-        if (LogDirectory.hasDamagedMembers(log)) {
-            return "the list of members in " + log + " is damaged";
-        }
-        if (isOnlyCopy && storedTerm() < segments.lastTerm()) {
-            return termFile + " is older than the log";
-        }
-        return isOnlyCopy && segments.isEmpty() && state.index() >= 0 && storedTerm() < state.term()
-                ? "the log in " + log + " is older than the state"
-                : "";
+        return LogDirectory.hasDamagedMembers(log) ? "the list of members in " + log + " is damaged" : "";
     }
 
     private long neededEnd(boolean isOnlyCopy) throws IOException {
@@ -98,9 +124,7 @@ final class ReplicaFiles {
     }
 
     private long storedTerm() throws IOException {
-        Matcher term =
-                TERM.matcher(Files.exists(termFile) ? Files.readString(termFile, StandardCharsets.ISO_8859_1) : "");
-        return term.find() ? Long.parseLong(term.group(1)) : 0;
+        return TermFile.read(log).orElse(0L);
     }
 
     private long lastEntryTerm() throws IOException {
@@ -108,7 +132,7 @@ final class ReplicaFiles {
     }
 
     private void writeTerm(long term) throws IOException {
-        DurableFiles.write(termFile, "term=" + term + "\nvotedFor=\n");
+        TermFile.write(log, term, "");
     }
 
     LogFiles segments() {

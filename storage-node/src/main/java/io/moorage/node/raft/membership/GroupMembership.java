@@ -98,7 +98,12 @@ public final class GroupMembership {
      *
      * @param members of a new group; empty for a replica that will be added to an existing group
      */
-    public synchronized void createGroup(UUID group, List<Member> members) throws IOException {
+    public void createGroup(UUID group, List<Member> members) throws IOException {
+        createGroup(group, members, () -> {});
+    }
+
+    /** @param addFiles runs before a new replica opens, and after the files of a former one were deleted */
+    public synchronized void createGroup(UUID group, List<Member> members, Runnable addFiles) throws IOException {
         if (groups.contains(group) || stopped.containsUndamaged(group)) {
             return;
         }
@@ -111,7 +116,13 @@ public final class GroupMembership {
                     ErrorCode.ERROR_CODE_INVALID_ARGUMENT,
                     "this node is " + groups.nodeId() + ", which is not among the members of group " + group);
         }
+        if (stopped.is(group, StoppedReplicas.Cause.TERM_LOST)) {
+            stopped.stopDamaged(group, "it has lost its term, and is being replaced");
+        }
+        // The new replica must not inherit what a check has noted about the former one.
+        groups.discard(group);
         deleteFormerFiles(group);
+        addFiles.run();
         Path log = LogDirectory.create(directory, group, members);
         RaftClientReply reply = client.addGroup(RaftGroup.valueOf(
                 RaftGroupId.valueOf(group),

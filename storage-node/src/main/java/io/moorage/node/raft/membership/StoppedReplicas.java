@@ -5,19 +5,25 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.extent.Disk;
 import io.moorage.node.raft.group.LocalGroups;
+import io.moorage.node.raft.log.ClosedLogs;
 import io.moorage.node.raft.log.LogInspection;
 import io.moorage.node.raft.ratis.RatisClient;
+import io.moorage.node.replica.Replica;
 import io.moorage.node.rpc.CallException;
+import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SystemFiles;
 import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -25,7 +31,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.server.RaftServer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,6 +43,7 @@ import org.slf4j.LoggerFactory;
  *                ├──▶ LOCKED ────────(data keys from a member or the operator)────────┤
  *                ├──▶ REWRITING ─────(log and state have the new key)─────────────────┤
  *                ├──▶ SALVAGING ─────(the state is rebuilt from its readable records)─┤
+ *                ├──▶ TERM_LOST ─────(all other members have reported their terms)────┤
  *                └──▶ DAMAGED ───────(rebuilt from the other members)─────────────────┘
  * </pre>
  *
@@ -61,18 +67,26 @@ public final class StoppedReplicas {
         REWRITING,
         /** Its damaged state is being rebuilt from the readable records. */
         SALVAGING,
+        /** Is intact except for its term and vote; see {@link LostTerms}. Counts as damaged, so a healthy majority may replace it. */
+        TERM_LOST,
         /** Lacks data that it has acknowledged, so it must not open again. */
         DAMAGED
     }
 
     /** @param sinceNanos when the replica stopped or last failed to open, by System.nanoTime() */
-    private record Stopped(Cause cause, String reason, int attempts, long sinceNanos, Optional<LastVote> vote) {
+    private record Stopped(Cause cause, String reason, int attempts, long sinceNanos) {
         private static Stopped now(Cause cause, String reason) {
-            return new Stopped(cause, reason, 0, System.nanoTime(), Optional.empty());
+            return new Stopped(cause, reason, 0, System.nanoTime());
+        }
+
+        private static Stopped of(LogInspection.Problem problem) {
+            return now(
+                    problem.isOnlyCopy() ? Cause.FAILED : problem.lacksOnlyTerm() ? Cause.TERM_LOST : Cause.DAMAGED,
+                    problem.reason());
         }
 
         private Stopped afterFailedAttempt(String newReason) {
-            return new Stopped(cause, newReason, attempts + 1, System.nanoTime(), vote);
+            return new Stopped(cause, newReason, attempts + 1, System.nanoTime());
         }
 
         private boolean isDue() {
@@ -84,11 +98,16 @@ public final class StoppedReplicas {
     /** @param state FAILED, DAMAGED, LOCKED or REWRITING */
     public record Status(ReplicaState state, String reason) {}
 
+    /** @param possibleMembers empty unless the replica has lost its term */
+    record Log(ReplicaInfo info, List<Member> possibleMembers) {
+        private static final Log UNREAD = new Log(ReplicaInfo.getDefaultInstance(), List.of());
+    }
+
     private final RatisClient client;
     private final LocalGroups groups;
     private final LogInspection inspection;
     private final Map<UUID, Stopped> stopped = new ConcurrentHashMap<>();
-    private final Cache<Stopped, ClosedLog> closedLogs =
+    private final Cache<Stopped, Log> closedLogs =
             Caffeine.newBuilder().weakKeys().build();
 
     /** @param problems of the replicas that {@code inspection} has kept from opening */
@@ -100,8 +119,7 @@ public final class StoppedReplicas {
         this.client = client;
         this.groups = groups;
         this.inspection = inspection;
-        problems.forEach((group, problem) ->
-                stopped.put(group, Stopped.now(problem.isOnlyCopy() ? Cause.FAILED : Cause.DAMAGED, problem.reason())));
+        problems.forEach((group, problem) -> stopped.put(group, Stopped.of(problem)));
     }
 
     public Map<UUID, Status> status() {
@@ -110,7 +128,7 @@ public final class StoppedReplicas {
                 group,
                 new Status(
                         switch (each.cause) {
-                            case DAMAGED -> ReplicaState.REPLICA_STATE_DAMAGED;
+                            case DAMAGED, TERM_LOST -> ReplicaState.REPLICA_STATE_DAMAGED;
                             case LOCKED -> ReplicaState.REPLICA_STATE_LOCKED;
                             case REWRITING, SALVAGING -> ReplicaState.REPLICA_STATE_REWRITING;
                             case FAILED, STRANDED, OUT_OF_SPACE -> ReplicaState.REPLICA_STATE_FAILED;
@@ -126,7 +144,7 @@ public final class StoppedReplicas {
     /** Whether a stopped replica can open again, unlike a damaged one. */
     boolean containsUndamaged(UUID group) {
         Stopped replica = stopped.get(group);
-        return replica != null && replica.cause != Cause.DAMAGED;
+        return replica != null && replica.cause != Cause.DAMAGED && replica.cause != Cause.TERM_LOST;
     }
 
     /** Stops a replica that cannot go on, and keeps its data. The next start of the node opens it again. */
@@ -139,11 +157,51 @@ public final class StoppedReplicas {
         stop(group, reason, Cause.STRANDED);
     }
 
-    /** Returns what the log holds if the replica has stopped for damage. The log is read once for each stop. */
+    /** Returns what the log holds if the replica has stopped for damage. */
     public Optional<ClosedLog> closedLog(UUID group) {
-        return Optional.ofNullable(stopped.get(group))
-                .filter(replica -> replica.cause == Cause.DAMAGED || replica.cause == Cause.STRANDED)
-                .map(replica -> closedLogs.get(replica, any -> inspection.describe(group)));
+        return Optional.of(describeLog(group)).filter(ReplicaInfo::hasClosedLog).map(ReplicaInfo::getClosedLog);
+    }
+
+    /** Returns the term and the last entry of a stopped replica, and its {@link #closedLog}. What cannot be read is left empty. */
+    public ReplicaInfo describeLog(UUID group) {
+        return log(group).info();
+    }
+
+    /** Reads the log once for each stop. Locked logs are left out, because each start would then read them twice. */
+    Log log(UUID group) {
+        Stopped replica = stopped.get(group);
+        return replica == null || replica.cause == Cause.LOCKED || areFilesInUse(group)
+                ? Log.UNREAD
+                : closedLogs.get(replica, any -> read(group, replica.cause));
+    }
+
+    private Log read(UUID group, Cause cause) {
+        boolean isDamaged = cause != Cause.FAILED && cause != Cause.OUT_OF_SPACE;
+        ClosedLogs logs = inspection.closedLogs();
+        try {
+            ReplicaInfo.Builder info = (isDamaged ? logs.describe(group) : logs.describeEnd(group)).toBuilder();
+            if (cause != Cause.TERM_LOST) {
+                return new Log(info.build(), List.of());
+            }
+            info.getClosedLogBuilder().setAwaitsTerms(true);
+            return new Log(info.build(), logs.readPossibleMembers(group));
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("group {}: cannot read the log of its stopped replica: {}", group, e.toString());
+            return isDamaged
+                    ? new Log(
+                            ReplicaInfo.newBuilder()
+                                    .setClosedLog(ClosedLog.getDefaultInstance())
+                                    .build(),
+                            List.of())
+                    : Log.UNREAD;
+        }
+    }
+
+    /** Opens a replica that has lost its term. The caller must know that it has never acted in a later one. */
+    synchronized void restoreTerm(UUID group, long term) throws IOException {
+        LOG.warn("group {}: this node's replica had lost its term, and continues in term {}", group, term);
+        inspection.restoreTerm(group, term);
+        inspectAndOpen(group);
     }
 
     /** Stops a replica, and keeps its data, until {@link #reopen} finds enough space. */
@@ -154,25 +212,24 @@ public final class StoppedReplicas {
     private synchronized void stop(UUID group, String reason, Cause cause) throws IOException {
         if (groups.contains(group)) {
             LOG.error("group {}: stopping this node's replica: {}", group, reason);
-            stopped.put(group, new Stopped(cause, reason, 0, System.nanoTime(), lastVote(group)));
-            groups.stop(group);
+            noteState(group);
+            stopped.put(group, Stopped.now(cause, reason));
+            try {
+                groups.stop(group);
+            } finally {
+                // The log may have been read while it still grew.
+                stopped.put(group, Stopped.now(cause, reason));
+            }
         }
     }
 
-    /** Whether a running replica has no term on its disk. {@link #stopForSpace} and {@link #reopen} write it again. */
-    public boolean hasEmptyTermFile(UUID group) throws IOException {
-        Optional<LastVote> vote = lastVote(group);
-        return vote.isPresent() && vote.get().isFileEmpty();
-    }
-
-    private Optional<LastVote> lastVote(UUID group) {
+    private void noteState(UUID group) {
         try {
-            RaftServer.Division division = groups.division(group);
-            return Optional.of(
-                    new LastVote(division.getRaftStorage(), division.getInfo()::getCurrentTerm, groups.nodeId()));
-        } catch (CallException | IllegalStateException e) {
-            // The replica has not opened its log, and must still be stopped.
-            return Optional.empty();
+            Replica replica = groups.replica(group);
+            GroupStore.Position applied = replica.store().position();
+            inspection.closedLogs().noteState(group, applied.term(), applied.index(), replica.stateDamage());
+        } catch (CallException e) {
+            LOG.debug("group {}: its state is not open", group);
         }
     }
 
@@ -231,10 +288,16 @@ public final class StoppedReplicas {
         return is(group, Cause.REWRITING) || is(group, Cause.SALVAGING);
     }
 
-    /** Opens a damaged replica that a recovery has made its group's only copy, with all that can be salvaged. Blocks that long. */
-    public void salvageRecovered(UUID group) {
+    /** Lets the next salvage of a recovered replica give up what it cannot read. */
+    public void acceptLoss(UUID group) {
         inspection.acceptLoss(group);
-        inspectAndOpen(group);
+    }
+
+    /** Opens a damaged replica that a recovery has made its group's only copy, with all that can be salvaged, unless it is locked. Blocks that long. */
+    public void salvageRecovered(UUID group) {
+        if (isBeingSalvaged(group)) {
+            inspectAndOpen(group);
+        }
     }
 
     private void inspectAndOpen(UUID group) {
@@ -242,11 +305,8 @@ public final class StoppedReplicas {
             Optional<LogInspection.Problem> problem = inspection.inspect(group);
             if (problem.isEmpty()) {
                 open(group);
-            } else if (problem.get().isOnlyCopy()) {
-                LOG.error("group {}: {}", group, problem.get().reason());
-                stopped.put(group, Stopped.now(Cause.FAILED, problem.get().reason()));
             } else {
-                stopDamaged(group, problem.get().reason());
+                keepClosed(group, problem.get());
             }
         } catch (IOException | RuntimeException e) {
             LOG.error("group {}: cannot open this node's replica", group, e);
@@ -256,6 +316,15 @@ public final class StoppedReplicas {
                     Stopped.now(
                             Disk.isFull(e) ? Cause.OUT_OF_SPACE : Cause.FAILED,
                             "it could not be opened: " + Reasons.of(e)));
+        }
+    }
+
+    private void keepClosed(UUID group, LogInspection.Problem problem) throws IOException {
+        if (problem.needsQuarantine()) {
+            stopDamaged(group, problem.reason());
+        } else {
+            LOG.error("group {}: {}", group, problem.reason());
+            stopped.put(group, Stopped.of(problem));
         }
     }
 
@@ -286,14 +355,14 @@ public final class StoppedReplicas {
             }
             try {
                 // The full disk may have cut off a write.
-                if (replica.vote.isPresent()) {
-                    replica.vote.get().restore();
-                }
                 Optional<LogInspection.Problem> problem = inspection.inspect(group);
-                if (problem.isPresent()) {
+                if (problem.isEmpty()) {
+                    open(group);
+                } else if (problem.get().isOnlyCopy()) {
                     throw new IOException(problem.get().reason());
+                } else {
+                    keepClosed(group, problem.get());
                 }
-                open(group);
             } catch (IOException | RuntimeException e) {
                 LOG.warn("group {}: cannot open the stopped replica yet: {}", group, e.toString());
                 groups.discard(group);

@@ -84,12 +84,7 @@ public final class ReplayGuard implements InvocationHandler {
     @Override
     public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
         if (method.getName().equals("requestVote")) {
-            RequestVoteRequestProto request = (RequestVoteRequestProto) arguments[0];
-            RequestVoteReplyProto reply = vote(request);
-            if (!request.getPreVote() && reply.getServerReply().getSuccess()) {
-                VoteRequests.syncVote(division(request.getServerRequest()));
-            }
-            return reply;
+            return vote((RequestVoteRequestProto) arguments[0]);
         }
         if (method.getName().equals("startLeaderElection")) {
             RaftServer.Division division =

@@ -1,6 +1,5 @@
 package io.moorage.node.raft.ratis;
 
-import io.moorage.node.disk.DurableFiles;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
@@ -81,14 +80,6 @@ final class VoteRequests implements InvocationHandler {
         }
         if (request.getPreVote()) {
             ReplayGuard.checkPreVote(server.getDivision(group));
-        } else {
-            syncVote(server.getDivision(group));
         }
-    }
-
-    /** Makes a member's vote durable before others learn of it: {@code docs/development/upstream/ratis.md#forgotten-term}. */
-    static void syncVote(RaftServer.Division division) throws IOException {
-        DurableFiles.sync(
-                division.getRaftStorage().getStorageDir().getCurrentDir().toPath());
     }
 }

@@ -2,6 +2,7 @@ package io.moorage.node.raft.recovery;
 
 import com.google.common.collect.Iterables;
 import io.moorage.node.raft.group.LocalGroups;
+import io.moorage.node.raft.membership.EncryptedReplicas;
 import io.moorage.node.raft.membership.GroupMembership;
 import io.moorage.node.raft.membership.StoppedReplicas;
 import io.moorage.node.raft.ratis.RatisClient;
@@ -10,6 +11,8 @@ import io.moorage.node.replica.Replica;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.LogEnd;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ErrorCode;
@@ -20,7 +23,6 @@ import io.moorage.protocol.v1.Role;
 import io.moorage.protocol.v1.SucceedGroup;
 import java.io.IOException;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,13 +44,10 @@ import org.slf4j.LoggerFactory;
 public final class QuorumLossRecovery {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumLossRecovery.class);
 
-    /** Raft's rule for which of two logs is more up to date (§5.4.1). */
-    private static final Comparator<ReplicaInfo> LOG_LENGTH =
-            Comparator.comparingLong(ReplicaInfo::getLastLogTerm).thenComparingLong(ReplicaInfo::getLastLogIndex);
-
     private final LocalGroups groups;
     private final StoppedReplicas stopped;
     private final GroupMembership membership;
+    private final EncryptedReplicas encrypted;
     private final PeerClient peers;
     private final SupersessionCheck supersession;
     private final SupersededGroups superseded;
@@ -57,12 +56,14 @@ public final class QuorumLossRecovery {
             LocalGroups groups,
             StoppedReplicas stopped,
             GroupMembership membership,
+            EncryptedReplicas encrypted,
             PeerClient peers,
             SupersessionCheck supersession,
             SupersededGroups superseded) {
         this.groups = groups;
         this.stopped = stopped;
         this.membership = membership;
+        this.encrypted = encrypted;
         this.peers = peers;
         this.supersession = supersession;
         this.superseded = superseded;
@@ -92,10 +93,7 @@ public final class QuorumLossRecovery {
 
     /** Moves the files of a replica that has stopped for damage to the new group. A salvage needs a group with one member. */
     private UUID supersedeDamaged(UUID group, ClosedLog log, Collection<String> excluded) throws IOException {
-        ReplicaInfo own = ReplicaInfo.newBuilder()
-                .setLastLogTerm(log.getLastTerm())
-                .setLastLogIndex(log.getLastIndex())
-                .build();
+        ReplicaInfo own = ReplicaInfo.newBuilder().setClosedLog(log).build();
         List<RaftPeer> members =
                 log.getMembersList().stream().map(RatisClient::peer).toList();
         requireNoMajority(group, members, List.of(), own, excluded);
@@ -106,6 +104,12 @@ public final class QuorumLossRecovery {
         superseded.moveFiles(succession, groups.self());
         stopped.movedAway(group);
         stopped.awaitSalvage(successor);
+        stopped.acceptLoss(successor);
+        encrypted.keys().load(successor);
+        if (encrypted.keys().isLocked(successor)) {
+            // The node has restarted since the damage. The salvage begins when the keys arrive.
+            encrypted.lock(successor);
+        }
         return successor;
     }
 
@@ -146,21 +150,23 @@ public final class QuorumLossRecovery {
     }
 
     /**
-     * Creates an empty replica of a striped group that was recovered, with the shards that this node has under its former ids. No other
-     * member has these, unlike the copies of other groups.
+     * Creates an empty replica of a group that was recovered, with the shards or extents that this node has under its former ids. No other
+     * member has these shards, and the survivor may lack some of the extents.
      */
     public void rejoin(UUID group, List<UUID> predecessors) throws IOException {
+        boolean isStriped = ErasureCode.of(new GroupId(group)).isPresent();
         synchronized (membership) {
             Map<UUID, StoppedReplicas.Status> others = stopped.status();
             for (UUID former : predecessors) {
                 if (groups.contains(former) || others.containsKey(former)) {
                     supersession.setAside(former, group, groups, stopped);
                 }
-                if (!groups.contains(group) && !others.containsKey(group)) {
+                if (isStriped && !groups.contains(group) && !others.containsKey(group)) {
                     superseded.handOverExtents(former, group);
                 }
             }
-            membership.createGroup(group, List.of());
+            membership.createGroup(
+                    group, List.of(), () -> superseded.linkExtents(isStriped ? List.of() : predecessors, group));
         }
     }
 
@@ -206,14 +212,13 @@ public final class QuorumLossRecovery {
         Map<String, ReplicaInfo> reachable =
                 peers.describeReplicas(group, others.stream().map(members::get).toList());
         // Replicas that have stopped for damage do not vote.
-        reachable.values().removeIf(ReplicaInfo::hasClosedLog);
-        boolean canElect = isMajority(current, reachable.keySet())
-                && (previous.isEmpty() || isMajority(previous, reachable.keySet()));
-        if (canElect) {
-            throw unsafe(
-                    group,
-                    "a majority of its members can be reached, this node and " + reachable.keySet()
-                            + ", and will elect a leader");
+        Set<String> voters = new TreeSet<>(reachable.keySet());
+        voters.removeIf(member -> reachable.get(member).hasClosedLog());
+        if (!own.hasClosedLog()) {
+            voters.add(groups.nodeId());
+        }
+        if (isMajority(current, voters) && (previous.isEmpty() || isMajority(previous, voters))) {
+            throw unsafe(group, "a majority of its members can be reached, " + voters + ", and will elect a leader");
         }
         reachable.forEach((member, replica) -> {
             if (replica.getRole() == Role.ROLE_LEADER) {
@@ -224,16 +229,16 @@ public final class QuorumLossRecovery {
                 throw unsafe(
                         group, member + " may have a longer log, but " + replica.getReason() + "; wait until it runs");
             }
-            if (LOG_LENGTH.compare(replica, own) > 0) {
+            if (LogEnd.canContinue(new GroupId(group), member, replica) && LogEnd.keepsMore(replica, own)) {
                 throw unsafe(group, member + " has a longer log than this node; recover the group there");
             }
         });
     }
 
-    private boolean isMajority(Collection<RaftPeer> members, Set<String> reachable) {
+    private static boolean isMajority(Collection<RaftPeer> members, Set<String> reachable) {
         long present = members.stream()
                 .map(peer -> peer.getId().toString())
-                .filter(id -> id.equals(groups.nodeId()) || reachable.contains(id))
+                .filter(reachable::contains)
                 .count();
         return present > members.size() / 2;
     }

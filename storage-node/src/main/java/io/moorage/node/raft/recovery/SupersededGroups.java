@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -162,6 +163,38 @@ public final class SupersededGroups {
                 Files.createDirectories(target.getParent());
                 DurableFiles.move(data.resolve(Replica.EXTENTS), target);
             }
+        }
+    }
+
+    /**
+     * Links the extent files of the replica that was set aside last into a new replica, which indexes them when it opens. The originals
+     * stay, because they may hold writes that the recovery has given up. A failure must not keep the group from healing.
+     */
+    void linkExtents(List<UUID> formerIds, UUID group) {
+        Path volumes = Path.of(Replica.EXTENTS, "volumes");
+        Optional<Path> source = formerIds.stream()
+                .map(directory::superseded)
+                .filter(Files::isDirectory)
+                .max(Comparator.comparingLong(kept -> kept.toFile().lastModified()))
+                .map(kept -> kept.resolve("state").resolve(volumes))
+                .filter(Files::isDirectory);
+        if (source.isEmpty()) {
+            return;
+        }
+        try {
+            for (Path volume : SystemFiles.listOthers(source.get())) {
+                Path target = Files.createDirectories(
+                        directory.group(group).resolve(volumes).resolve(volume.getFileName()));
+                for (Path file : SystemFiles.listOthers(volume)) {
+                    Files.createLink(target.resolve(file.getFileName()), file);
+                }
+                for (Path parent = target; !parent.equals(directory.root()); parent = parent.getParent()) {
+                    DurableFiles.sync(parent);
+                }
+            }
+        } catch (IOException | UnsupportedOperationException e) {
+            LoggerFactory.getLogger(SupersededGroups.class)
+                    .warn("group {}: cannot link the extents in {}: {}", group, source.get(), e.toString());
         }
     }
 

@@ -134,6 +134,38 @@ class LogInspectionTest {
         assertThat(file).hasContent("term=" + term + "\nvotedFor=" + vote);
     }
 
+    @ParameterizedTest
+    @CsvSource({"'', 0+9, true", "term=1, 0+9, true", "'', 0+8, false"})
+    void onlyAnIntactMemberAwaitsItsTerm(String content, String segments, boolean awaits) throws IOException {
+        create(List.of(SELF, member("other")), segments, 4, 9);
+        Files.writeString(TermFile.in(log), content);
+
+        for (int start = 0; start < 2; start++) {
+            assertThat(start().values()).extracting(Problem::lacksOnlyTerm).containsExactly(awaits);
+            assertThat(Files.exists(log)).isEqualTo(awaits);
+        }
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "whole log, 0-4 5+9, -1, 9, 9",
+        "state without a log, '', 20, 20, 20",
+        "gap after the state, 0-4 8+9, 5, 9, 5",
+        "purged log without a state, 5+9, -1, 9, 0",
+    })
+    void aQuarantinedReplicaReportsWhatItHas(String name, String segments, long applied, long last, long intact)
+            throws IOException {
+        create(List.of(SELF, member("other")), segments, applied, 30);
+        Files.createDirectories(state.resolveSibling("extents"));
+        assertThat(start()).isNotEmpty();
+
+        LogInspection restarted = inspection();
+        restarted.run();
+        assertThat(restarted.closedLogs().describe(GROUP).getLastLogIndex()).isEqualTo(last);
+        assertThat(restarted.closedLogs().describe(GROUP).getClosedLog().getIntactIndex())
+                .isEqualTo(intact);
+    }
+
     @Test
     void twoMixedCopiesWithAllEntriesAreSortedOut() throws IOException {
         create(List.of(SELF), "0+2 0-4 5+9", -1, 9);
