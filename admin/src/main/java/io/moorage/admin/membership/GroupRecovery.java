@@ -6,29 +6,29 @@ import io.moorage.client.cluster.DamagedReplicas;
 import io.moorage.client.cluster.GroupShards;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
-import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.LogEnd;
 import io.moorage.protocol.stripe.ErasureCode;
-import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Plans how a group whose majority is lost permanently continues: with a single member, the surviving replica with the
- * longest log (as etcd's --force-new-cluster and TiKV's unsafe recovery do), and which data that loses. The other members of a striped
+ * Plans how a group whose majority is lost permanently continues: with a single member, the most complete replica, whether it
+ * runs or not (as etcd's --force-new-cluster and TiKV's unsafe recovery do), and which data that loses. The other members of a striped
  * group keep their shards, and join again with them.
  *
  * @param group that has lost its majority
  * @param survivor id of the node that continues
  * @param survivorAddress host:port of that node's services
- * @param lost ids of the members that do not answer
+ * @param lost ids of the other members that do not answer, or have stopped
  * @param behind ids of the members that answer and have a shorter log; their replicas are given up as well
  * @param lastLogTerm term at the end of the survivor's log
  * @param lastLogIndex index at the end of the survivor's log; later entries are lost even if they were acknowledged
@@ -38,7 +38,8 @@ import java.util.TreeMap;
  *     read
  * @param completeShards in a striped group, the slots of which a member that answers has all shards
  * @param volumes number of volumes in the group; 0 if the survivor cannot tell
- * @param needsSalvage whether the survivor's replica has stopped for damage, as all others that answer have
+ * @param needsSalvage whether the survivor's replica has stopped for damage
+ * @param choices one clause for each other member that answers: what continuing there would lose or keep
  */
 public record GroupRecovery(
         GroupId group,
@@ -52,7 +53,8 @@ public record GroupRecovery(
         long missingExtents,
         int completeShards,
         long volumes,
-        boolean needsSalvage) {
+        boolean needsSalvage,
+        List<String> choices) {
 
     /** Ids of all members but the survivor. */
     public List<String> excluded() {
@@ -67,12 +69,13 @@ public record GroupRecovery(
         losses.add("whatever was acknowledged by " + lost + " and had not reached " + survivor
                 + ", whose log ends at index " + lastLogIndex + " of term " + lastLogTerm + ", is lost");
         if (needsSalvage) {
-            losses.add("the replica on " + survivor + " is damaged too, and continues with its readable records;"
+            losses.add("the replica on " + survivor + " is damaged, and continues with its readable records;"
                     + " run `moorage fsck` for each volume afterwards, which names the lost files");
         } else if (lastLogIndex > commitIndex) {
             losses.add("up to " + (lastLogIndex - commitIndex) + " log entries behind index " + commitIndex
                     + " take effect, though some may never have been acknowledged");
         }
+        losses.addAll(choices);
         Optional<ErasureCode> code = ErasureCode.of(group);
         if (code.isPresent()) {
             if (completeShards < code.get().data()) {
@@ -90,7 +93,7 @@ public record GroupRecovery(
         }
         if (missingExtents > 0) {
             losses.add(missingExtents + " pieces of files are not on " + survivor
-                    + ": these files cannot be read unless one of the lost disks comes back");
+                    + ": these files cannot be read unless a node that has them joins the group again");
         }
         losses.add("the replicas on " + excluded() + " never count again, should they come back");
         return losses;
@@ -137,71 +140,111 @@ public record GroupRecovery(
                     "a majority of its members answers (" + replicas.keySet()
                             + "): they will elect a leader, and no data has to be given up");
         }
-        if (replicas.isEmpty()) {
-            return planSalvage(cluster, new DamagedReplicas(group), lost);
+        DamagedReplicas damaged = new DamagedReplicas(group);
+        if (damaged.isMajorityReturning()) {
+            throw unsafe(
+                    id,
+                    "its replicas that have lost only their terms are opening again, and no data has to be given up;"
+                            + " if that takes a minute, check that their nodes have free space and reach all other members");
         }
-        // The replica with the longest log knows the members best.
-        List<String> members = Members.ids(group.longestLog().getMembersList());
-        List<String> silent = members.stream()
-                .filter(member -> !replicas.containsKey(member))
+        requireNamed(
+                id,
+                damaged.memberIds().stream()
+                        .filter(member -> !replicas.containsKey(member)
+                                && damaged.log(member).isEmpty())
+                        .sorted()
+                        .toList(),
+                lost);
+        String survivor = chooseSurvivor(damaged, lost);
+        ReplicaInfo continues = group.replicas().get(survivor);
+        LogEnd end = LogEnd.of(continues);
+        List<String> others = DamagedReplicas.memberIdsOf(continues).stream()
+                .filter(member -> !member.equals(survivor))
                 .sorted()
                 .toList();
-        requireNamed(id, silent, lost);
-        String survivor = replicas.entrySet().stream()
-                .filter(replica -> group.is(ReplicaHealth.VOTING, replica.getKey()))
-                .max(Map.Entry.<String, ReplicaInfo>comparingByValue(
-                                Comparator.comparingLong(ReplicaInfo::getLastLogTerm)
-                                        .thenComparingLong(ReplicaInfo::getLastLogIndex)
-                                        .thenComparingLong(replica -> -replica.getMissingExtents()))
-                        .thenComparing(Map.Entry.comparingByKey()))
-                .map(Map.Entry::getKey)
-                .orElseThrow(() -> unsafe(
-                        id, "the replicas on " + replicas.keySet() + " have stopped: make one of them work first"));
-        ReplicaInfo continues = replicas.get(survivor);
         return new GroupRecovery(
                 id,
                 survivor,
                 cluster.node(survivor).orElseThrow().address(),
-                silent,
-                members.stream()
-                        .filter(member -> replicas.containsKey(member) && !member.equals(survivor))
-                        .sorted()
-                        .toList(),
-                continues.getLastLogTerm(),
-                continues.getLastLogIndex(),
-                continues.getCommitIndex(),
+                others.stream().filter(member -> !replicas.containsKey(member)).toList(),
+                others.stream().filter(replicas::containsKey).toList(),
+                end.term(),
+                end.index(),
+                continues.hasClosedLog() ? end.index() : continues.getCommitIndex(),
                 continues.getMissingExtents(),
                 group.shards().map(GroupShards::countComplete).orElse(0),
                 continues.getVolumes(),
-                false);
+                continues.hasClosedLog(),
+                damaged.memberIds().stream()
+                        .filter(member -> !member.equals(survivor)
+                                && group.replica(member).isPresent())
+                        .map(member -> compare(damaged, member, continues))
+                        .toList());
     }
 
-    private static GroupRecovery planSalvage(ClusterSnapshot cluster, DamagedReplicas damaged, Set<String> lost) {
-        GroupId id = damaged.group().id();
-        List<String> members = damaged.memberIds();
-        requireNamed(
-                id,
-                members.stream().filter(member -> damaged.log(member).isEmpty()).toList(),
-                lost);
-        String survivor = damaged.longest(member -> members.contains(member) && !isNamed(member, lost))
-                .orElseThrow(() -> unsafe(id, "all its members are among the lost ones " + lost + "; leave one out"));
-        ClosedLog log = damaged.log(survivor).orElseThrow();
-        return new GroupRecovery(
-                id,
-                survivor,
-                cluster.node(survivor).orElseThrow().address(),
-                members.stream()
-                        .filter(member -> !member.equals(survivor))
-                        .sorted()
-                        .toList(),
-                List.of(),
-                log.getLastTerm(),
-                log.getLastIndex(),
-                log.getLastIndex(),
-                0,
-                0,
-                0,
-                true);
+    /** Takes the most complete replica that is not named as lost, and refuses it if another one would only keep more. */
+    private static String chooseSurvivor(DamagedReplicas damaged, Set<String> lost) {
+        GroupSnapshot group = damaged.group();
+        List<String> candidates = damaged.candidates();
+        if (candidates.isEmpty()) {
+            throw unsafe(
+                    group.id(),
+                    "the replicas on " + group.replicas().keySet() + " have stopped: make one of them work first");
+        }
+        // A replica that runs is not lost. Naming it matters only to prefer a damaged one.
+        String survivor = candidates.stream()
+                .filter(member -> !isNamed(member, lost))
+                .findFirst()
+                .filter(member -> damaged.log(member).isPresent())
+                .or(() -> candidates.stream()
+                        .filter(member -> damaged.log(member).isEmpty())
+                        .findFirst())
+                .orElseThrow(() -> unsafe(
+                        group.id(),
+                        "all its members are among the lost ones " + lost + "; leave out "
+                                + Members.nameOf(candidates.get(0)) + ", which is the most complete"));
+        ReplicaInfo chosen = group.replicas().get(survivor);
+        for (String member :
+                Stream.concat(candidates.stream(), damaged.memberIds().stream()).toList()) {
+            ReplicaInfo other = group.replicas().get(member);
+            if (other != null && LogEnd.canContinue(group.id(), member, other) && LogEnd.keepsMore(other, chosen)) {
+                throw unsafe(
+                        group.id(),
+                        compare(damaged, survivor, other) + ", which " + member + " has; "
+                                + (candidates.contains(member)
+                                        ? "leave " + Members.nameOf(member) + " out of --lost"
+                                        : "make that replica work first (" + other.getReason() + ")")
+                                + ", or turn off that node to give up these writes");
+            }
+        }
+        return survivor;
+    }
+
+    /** Says what the group would lose or keep on a member, compared with another replica. */
+    private static String compare(DamagedReplicas damaged, String member, ReplicaInfo other) {
+        ReplicaInfo replica = damaged.group().replicas().get(member);
+        LogEnd end = LogEnd.of(replica);
+        LogEnd intact = LogEnd.ofIntactPart(replica);
+        LogEnd otherEnd = LogEnd.of(other);
+        if (!damaged.candidates().contains(member)) {
+            return "the group cannot continue on " + member + ", whose log "
+                    + (end.equals(LogEnd.NONE) ? "is empty or unknown" : "ends at " + end);
+        }
+        String choice = "continuing on " + member;
+        String risk = intact.equals(LogEnd.NONE) ? "damaged records of any age" : "the writes after " + intact;
+        if (end.isAfter(otherEnd)) {
+            return choice + " may keep later writes, up to " + end + ", but may lose " + risk
+                    + "; to choose it, pass --lost "
+                    + damaged.memberIds().stream()
+                            .filter(id -> !id.equals(member))
+                            .map(Members::nameOf)
+                            .collect(Collectors.joining(","));
+        }
+        if (otherEnd.isAfter(end)) {
+            return choice + " would lose the writes after " + end + ", up to " + otherEnd
+                    + (intact.equals(end) ? "" : ", and perhaps " + risk);
+        }
+        return choice + (intact.equals(end) ? " would keep the same log entries" : " may lose " + risk);
     }
 
     private static boolean isNamed(String member, Set<String> lost) {

@@ -95,7 +95,7 @@ public final class ManualChanges {
             steps.add(MembershipPlanner.clear(group, target, WHY));
         }
         if (!waits) {
-            steps.add(new Prepare(group.id(), target.address(), group.predecessors(), WHY));
+            steps.add(new Prepare(group.id(), target.address(), MembershipPlanner.neededPredecessors(group), WHY));
         }
         List<Member> next = new ArrayList<>(group.members());
         next.add(Members.on(info, 0));

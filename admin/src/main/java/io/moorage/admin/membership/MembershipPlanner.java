@@ -12,6 +12,7 @@ import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
@@ -26,6 +27,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -380,7 +382,17 @@ public final class MembershipPlanner {
         }
         return mustBeRemovedFirst(group, node)
                 ? clear(group, node, idOf(node) + " is to join the group, and has a leftover replica of it")
-                : new Prepare(group.id(), node.address(), group.predecessors(), why);
+                : new Prepare(group.id(), node.address(), neededPredecessors(group), why);
+    }
+
+    /**
+     * Returns the former ids whose files a new replica should take over. Fresh copies are verified, so they are better if a member has all
+     * extents. A survivor knows that only after it has applied its log.
+     */
+    static Set<GroupId> neededPredecessors(GroupSnapshot group) {
+        ReplicaInfo leader = group.description();
+        boolean isReplaying = group.members().size() == 1 && leader.getAppliedIndex() < leader.getLastLogIndex();
+        return group.code().isPresent() || isReplaying || mayNeedLeftovers(group) ? group.predecessors() : Set.of();
     }
 
     /** Returns the step after which a node with a leftover replica can get a new one. */

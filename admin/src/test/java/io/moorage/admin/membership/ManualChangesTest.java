@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.DamagedReplicas;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
@@ -141,6 +143,71 @@ class ManualChangesTest {
         assertThat(plan.losses()).anyMatch(loss -> loss.startsWith("up to 10 log entries behind index 80"));
         assertUnsafe(
                 () -> GroupRecovery.plan(new ClusterSnapshot(nodes), GROUP, Set.of("c", "d")), "[e.1] do not answer");
+    }
+
+    @Test
+    void recoveryProposesAStoppedReplicaThatKeepsMore() {
+        ClusterSnapshot cluster = withLaggingMember(damaged(90, 90), damaged(90, 70));
+        assertThat(advice(cluster).orElseThrow()).contains("--lost b`");
+        GroupRecovery plan = GroupRecovery.plan(cluster, GROUP, Set.of());
+        assertThat(plan.survivor()).isEqualTo("a.1");
+        assertThat(plan.losses())
+                .contains(
+                        "continuing on b.1 may lose the writes after index 70 of term 3",
+                        "continuing on c.1 would lose the writes after index 50 of term 3, up to index 90 of term 3");
+        assertUnsafe(() -> GroupRecovery.plan(cluster, GROUP, Set.of("a", "b")), "leave a out of --lost");
+    }
+
+    @Test
+    void theUserChoosesIfNoReplicaIsKnownToHaveAllWrites() {
+        ClusterSnapshot cluster = withLaggingMember(damaged(90, 0), damaged(40, 40));
+        assertThat(advice(cluster).orElseThrow()).contains("no replica is known to have all writes", "--lost a,b`");
+        GroupRecovery plan = GroupRecovery.plan(cluster, GROUP, Set.of("a", "b"));
+        assertThat(plan.survivor()).isEqualTo("c.1");
+        assertThat(plan.losses()).anyMatch(loss -> loss.endsWith("of any age; to choose it, pass --lost b,c"));
+        assertThat(GroupRecovery.plan(cluster, GROUP, Set.of("b", "c")).survivor())
+                .isEqualTo("a.1");
+    }
+
+    @Test
+    void recoveryWaitsForReplicasThatCanOpenAgain() {
+        ReplicaInfo.Builder full = damaged(0, 0)
+                .clearClosedLog()
+                .setState(ReplicaState.REPLICA_STATE_FAILED)
+                .setLastLogTerm(3)
+                .setLastLogIndex(90);
+        assertUnsafe(
+                () -> GroupRecovery.plan(withLaggingMember(full, damaged(40, 40)), GROUP, Set.of("a", "b")),
+                "make that replica work first");
+
+        ReplicaInfo.Builder termless = damaged(90, 90);
+        termless.getClosedLogBuilder().setAwaitsTerms(true);
+        ClusterSnapshot cluster = withLaggingMember(termless, damaged(40, 40));
+        assertThat(advice(cluster)).isEmpty();
+        assertUnsafe(() -> GroupRecovery.plan(cluster, GROUP, Set.of()), "are opening again");
+    }
+
+    private static Optional<String> advice(ClusterSnapshot cluster) {
+        return new DamagedReplicas(cluster.group(GROUP).orElseThrow()).advice();
+    }
+
+    private static ClusterSnapshot withLaggingMember(ReplicaInfo.Builder a, ReplicaInfo.Builder b) {
+        return new ClusterSnapshot(List.of(
+                node("a", a),
+                node("b", b),
+                node("c", ready(THREE).setLastLogTerm(3).setLastLogIndex(50))));
+    }
+
+    private static ReplicaInfo.Builder damaged(long last, long intact) {
+        return ReplicaInfo.newBuilder()
+                .setGroupId(GROUP.toBytes())
+                .setState(ReplicaState.REPLICA_STATE_DAMAGED)
+                .setClosedLog(ClosedLog.newBuilder()
+                        .addAllMembers(ready(THREE).getMembersList())
+                        .setLastTerm(3)
+                        .setLastIndex(last)
+                        .setIntactTerm(intact == 0 ? 0 : 3)
+                        .setIntactIndex(intact));
     }
 
     @Test

@@ -148,7 +148,8 @@ public record Availability(
         for (GroupSnapshot group : cluster.groups()) {
             Optional<String> why = group.fullDisk()
                     .or(() -> group.replicas().values().stream()
-                            .filter(replica -> replica.getState() == ReplicaState.REPLICA_STATE_FAILED)
+                            .filter(replica -> replica.getState() == ReplicaState.REPLICA_STATE_FAILED
+                                    || replica.getClosedLog().getAwaitsTerms())
                             .findFirst()
                             .map(replica -> "group " + group.id() + ": " + replica.getReason()));
             if (group.leader().isEmpty() && why.isPresent()) {

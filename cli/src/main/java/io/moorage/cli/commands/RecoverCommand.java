@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Recovers Raft groups that have permanently lost a majority of their nodes.",
             "",
-            "Each group continues on the surviving replica with the longest log. Writes that only lost nodes had"
+            "Each group continues on its most complete replica, even a stopped one. Writes that only lost nodes had"
                     + " acknowledged are lost. The lost nodes never rejoin, even if they return: try to bring them back"
                     + " first. Without --accept-data-loss the command only prints what it would do."
         })
@@ -31,11 +31,10 @@ public final class RecoverCommand extends CliCommand {
 
     @Option(
             names = "--lost",
-            required = true,
             split = ",",
             paramLabel = "NODE",
-            description = "nodes that are lost permanently; name every member that does not answer or is damaged")
-    private List<String> lost;
+            description = "nodes that are lost permanently; name every member that does not answer")
+    private List<String> lost = new ArrayList<>();
 
     @Option(names = "--accept-data-loss", description = "recover the groups, rather than only print the plan")
     private boolean acceptDataLoss;
@@ -62,7 +61,7 @@ public final class RecoverCommand extends CliCommand {
         if (!acceptDataLoss) {
             throw Failure.of(
                     ExitCode.CONFLICT,
-                    "nothing was changed; if these nodes are lost permanently, repeat the command with"
+                    "nothing was changed; if the members that do not answer are lost permanently, repeat the command with"
                             + " --accept-data-loss");
         }
         return ExitCode.DONE;

@@ -1,17 +1,18 @@
 package io.moorage.client.cluster;
 
+import io.moorage.protocol.LogEnd;
 import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * The replicas of a group that have stopped because their log or state is damaged. If they are a majority, no member can rebuild them, and
- * an administrator has to recover the group: on a replica that still runs, or else on the damaged one with the longest log.
+ * an administrator has to recover the group: on the most complete replica, whether that one runs or not.
  */
 @NullMarked
 public record DamagedReplicas(GroupSnapshot group) {
@@ -19,25 +20,55 @@ public record DamagedReplicas(GroupSnapshot group) {
         return group.replica(nodeId).filter(ReplicaInfo::hasClosedLog).map(ReplicaInfo::getClosedLog);
     }
 
-    /** Returns the ids of the group's members, as a running replica or else the longest closed log knows them. */
+    /** Returns the ids of the group's members, as the replica with the longest log knows them. */
     public List<String> memberIds() {
-        return group.members().isEmpty()
-                ? longest(id -> true)
-                        .flatMap(this::log)
-                        .map(log -> Members.ids(log.getMembersList()))
-                        .orElse(List.of())
-                : group.memberIds();
+        return group.replicas().values().stream()
+                .filter(replica -> !memberIdsOf(replica).isEmpty())
+                .max(Comparator.comparing(LogEnd::of).thenComparingInt(ReplicaInfo::getMembersCount))
+                .map(DamagedReplicas::memberIdsOf)
+                .orElse(List.of());
     }
 
-    /** Returns the allowed node whose damaged replica has the longest log. Empty for a striped group, in which one member is no copy. */
-    public Optional<String> longest(Predicate<String> isAllowed) {
-        return group.replicas().keySet().stream()
-                .filter(id -> group.code().isEmpty()
-                        && isAllowed.test(id)
-                        && log(id).filter(log -> log.getMembersCount() > 0).isPresent())
-                .max(Comparator.comparing(
-                        id -> log(id).orElseThrow(),
-                        Comparator.comparingLong(ClosedLog::getLastTerm).thenComparingLong(ClosedLog::getLastIndex)));
+    /** Returns the ids of the members that a running or damaged replica knows. */
+    public static List<String> memberIdsOf(ReplicaInfo replica) {
+        return Members.ids(replica.hasClosedLog() ? replica.getClosedLog().getMembersList() : replica.getMembersList());
+    }
+
+    /** Returns the members on which the group could continue, the most complete one first. */
+    public List<String> candidates() {
+        List<String> members = memberIds();
+        Comparator<ReplicaInfo> completeness = Comparator.comparing(LogEnd::ofIntactPart)
+                .thenComparing(LogEnd::of)
+                .thenComparing(replica -> !replica.hasClosedLog() && replica.getMissingExtents() == 0)
+                .thenComparingLong(replica -> -replica.getMissingExtents());
+        return group.replicas().entrySet().stream()
+                .filter(each -> members.contains(each.getKey())
+                        && (each.getValue().hasClosedLog() || group.is(ReplicaHealth.VOTING, each.getKey()))
+                        && LogEnd.canContinue(group.id(), each.getKey(), each.getValue()))
+                .sorted(Map.Entry.<String, ReplicaInfo>comparingByValue(completeness)
+                        .thenComparing(Map.Entry.comparingByKey())
+                        .reversed())
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** Whether replicas that have lost only their terms can learn them now, and then complete a majority. */
+    public boolean isMajorityReturning() {
+        List<String> members = memberIds();
+        long returning = members.stream()
+                .flatMap(id -> log(id).stream())
+                .filter(ClosedLog::getAwaitsTerms)
+                .count();
+        return returning > 0
+                && 2 * (returning + countVoting(members)) > members.size()
+                && members.stream()
+                        .allMatch(id -> group.replica(id)
+                                .filter(replica -> LogEnd.highestTerm(replica).isPresent())
+                                .isPresent());
+    }
+
+    private long countVoting(List<String> members) {
+        return members.stream().filter(id -> group.is(ReplicaHealth.VOTING, id)).count();
     }
 
     /** Names the command that recovers the group; empty unless all members answer, and too many of them are damaged. */
@@ -45,19 +76,26 @@ public record DamagedReplicas(GroupSnapshot group) {
         List<String> members = memberIds();
         List<String> damaged =
                 members.stream().filter(id -> log(id).isPresent()).toList();
-        long voting = members.stream()
-                .filter(id -> group.is(ReplicaHealth.VOTING, id))
-                .count();
-        if (members.size() < 2 || 2 * voting > members.size() || voting + damaged.size() < members.size()) {
+        long voting = countVoting(members);
+        if (members.size() < 2
+                || 2 * voting > members.size()
+                || voting + damaged.size() < members.size()
+                || isMajorityReturning()) {
             return Optional.empty();
         }
-        Optional<String> survivor = voting > 0 ? Optional.empty() : longest(members::contains);
+        Optional<String> survivor = candidates().stream().findFirst();
+        LogEnd kept = survivor.flatMap(group::replica).map(LogEnd::ofIntactPart).orElse(LogEnd.NONE);
+        boolean hasLaterWrites = damaged.stream()
+                .flatMap(id -> group.replica(id).stream())
+                .anyMatch(replica -> LogEnd.of(replica).isAfter(kept));
+        String lost = damaged.stream()
+                .filter(id -> !survivor.equals(Optional.of(id)))
+                .map(Members::nameOf)
+                .collect(Collectors.joining(","));
         return Optional.of(damaged.size() + " of the " + members.size() + " replicas of group " + group.id()
-                + " have stopped because they are damaged; read the plan of `moorage recover " + group.id() + " --lost "
-                + damaged.stream()
-                        .filter(id -> !survivor.equals(Optional.of(id)))
-                        .map(Members::nameOf)
-                        .collect(Collectors.joining(","))
+                + " have stopped because they are damaged"
+                + (hasLaterWrites ? ", and no replica is known to have all writes" : "")
+                + "; read the plan of `moorage recover " + group.id() + (lost.isEmpty() ? "" : " --lost " + lost)
                 + "`, and repeat it with --accept-data-loss");
     }
 }

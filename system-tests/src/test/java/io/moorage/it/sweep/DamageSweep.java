@@ -130,7 +130,7 @@ public final class DamageSweep {
         JoranConfigurator configurator = new JoranConfigurator();
         configurator.setContext(logging);
         configurator.doConfigure(Resources.getResource("sweep-logback.xml"));
-        return new ThreeMembers(directory);
+        return new ThreeMembers(directory, false);
     }
 
     private String count(Throwable failure) {

@@ -110,7 +110,7 @@ final class RecoveryRound {
             harms.add(Harm.NO_TABLES);
         }
         if (isExpendable) {
-            harms.add(Harm.NO_DATA);
+            harms.addAll(List.of(Harm.NO_DATA, Harm.NO_TERM_AND_EXTENTS));
         }
         if (node == order.get(0)) {
             harms.addAll(Collections.nCopies(harms.size(), Harm.NONE));

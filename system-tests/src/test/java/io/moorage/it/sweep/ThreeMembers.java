@@ -1,6 +1,7 @@
 package io.moorage.it.sweep;
 
 import com.google.common.base.Splitter;
+import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.admin.membership.GroupRecovery;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeRef;
@@ -10,6 +11,7 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.Precondition;
 import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.Healer;
 import io.moorage.testkit.InProcessCluster;
@@ -37,6 +39,7 @@ final class ThreeMembers implements AutoCloseable {
         EMPTY_MEMBERS,
         EMPTY_TERM_AND_MEMBERS,
         NO_TERM,
+        NO_TERM_AND_EXTENTS,
         FLIPPED_LOG,
         NO_TABLES,
         NO_DATA
@@ -54,12 +57,18 @@ final class ThreeMembers implements AutoCloseable {
     private int writes;
     private boolean wasRecovered;
 
-    ThreeMembers(Path directory) throws Exception {
+    ThreeMembers(Path directory, boolean isEncrypted) throws Exception {
         cluster = InProcessCluster.withoutGroups(
                 directory, "node-", NODES.size(), Map.of("MOORAGE_RAFT_ELECTION_TIMEOUT", "500ms"));
-        group = TestControlPlane.createGroup(cluster.client(), GroupId.random());
-        volumeId = TestControlPlane.createVolume(cluster.client(), group, "v", Consistency.CONSISTENCY_STRONG)
-                .getId();
+        if (isEncrypted) {
+            VolumeRef volume = cluster.encryptedVolume("v").volume();
+            group = volume.group();
+            volumeId = volume.id();
+        } else {
+            group = TestControlPlane.createGroup(cluster.client(), GroupId.random());
+            volumeId = TestControlPlane.createVolume(cluster.client(), group, "v", Consistency.CONSISTENCY_STRONG)
+                    .getId();
+        }
     }
 
     GroupId group() {
@@ -135,13 +144,18 @@ final class ThreeMembers implements AutoCloseable {
                     }
                 }
             }
-            case NO_TABLES -> {
-                Path state = cluster.directory(node, group).resolve("state");
-                for (Path table : DiskDamage.find(state, name -> name.endsWith(".sst"))) {
-                    Files.delete(table);
-                }
+            case NO_TERM_AND_EXTENTS -> {
+                inflict(node, Harm.NO_TERM);
+                delete(cluster.directory(node, group), ".ext");
             }
+            case NO_TABLES -> delete(cluster.directory(node, group).resolve("state"), ".sst");
             case NO_DATA -> DiskDamage.deleteTree(cluster.directory(node, group));
+        }
+    }
+
+    private static void delete(Path directory, String suffix) throws IOException {
+        for (Path file : DiskDamage.find(directory, name -> name.endsWith(suffix))) {
+            Files.delete(file);
         }
     }
 
@@ -177,6 +191,12 @@ final class ThreeMembers implements AutoCloseable {
                 Matcher advice = ADVICE.matcher(problem);
                 if (advice.find()) {
                     recover(Set.copyOf(Splitter.on(',').splitToList(advice.group(1))));
+                } else if (describe().contains("delete the files that `moorage fsck` names")) {
+                    // A salvage leaves a note if it cannot tell where the log has ended.
+                    VolumeCheck.run(cluster.client(), volume().volume(), false)
+                            .unreadableKeys()
+                            .forEach(key ->
+                                    volume().delete(key, Precondition.getDefaultInstance(), CallOptions.DEFAULT));
                 }
                 return found.leader().isPresent() && found.count(ReplicaHealth.FOLLOWING) == NODES.size()
                         ? ""
@@ -189,7 +209,7 @@ final class ThreeMembers implements AutoCloseable {
     /** Checks that the group takes writes, and has all that it has acknowledged. */
     void checkWrites() throws IOException {
         write(LIMIT);
-        acknowledged.forEach((key, content) -> Finding.unlessSoon("lost write", Duration.ofSeconds(10), () -> {
+        acknowledged.forEach((key, content) -> Finding.unlessSoon("lost write", LIMIT, () -> {
             Finding.unless(
                     Arrays.equals(content, TestFiles.get(volume(), key, CallOptions.DEFAULT)), "wrong bytes", key);
             return "";
