@@ -1,6 +1,7 @@
 package io.moorage.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.moorage.backup.replication.ReplicationSender;
 import io.moorage.backup.replication.ReplicationSender.SendPolicy;
@@ -183,6 +184,33 @@ class UnreadableReplicationTest {
             assertThat(round).as("%s", history).isLessThan(5);
         }
         assertThat(describe(west)).as("%s", history).isEqualTo(describe(east));
+    }
+
+    @Test
+    void deletedFilesThatAStandbyRefusedDoNotStopItsReplication() throws Exception {
+        StandbyTarget picky = new StandbyTarget((request, body) -> {
+            if (request.getPut().getKey().contains("bad")) {
+                throw new KeyRefusedException("raise its quota");
+            }
+            return west.replication().receive(request, body);
+        });
+        ReplicationSender sender = new ReplicationSender(CLUSTER.client(), east.volume());
+        SendPolicy policy = new SendPolicy(false, 0);
+        for (int i = 0; i < 50; i++) {
+            TestFiles.put(east, "z/" + i + "bad".repeat(300), new byte[1], CALL);
+        }
+        assertThatThrownBy(() -> sender.send(picky, policy)).hasMessageContaining("replication waits");
+
+        east.deleteTree("z/", 100, CALL);
+        // The next round reaches these keys while the deleted ones still fill the list.
+        for (int i = 0; i < 17; i++) {
+            TestFiles.put(east, "a-bad" + i, new byte[1], CALL);
+        }
+        sender.send(picky, policy);
+        sender.send(picky, policy);
+
+        assertThat(UnsentKeys.count(west.replication().read().getReplication().getBase()))
+                .isEqualTo(17);
     }
 
     @Test

@@ -225,22 +225,23 @@ public final class BucketMirror implements ReplicationTarget {
             upload(reader, override(headers));
             return Optional.empty();
         } catch (S3Exception e) {
-            if (BucketRefusals.isRefusal(e) && hasParts(reader.entry())) {
-                abandonUploads(reader.entry().getKey());
+            if (BucketRefusals.isRefusal(e)) {
+                abandon(reader.entry());
             }
             return Optional.of(e);
         } catch (MoorageException e) {
-            if (hasParts(reader.entry())) {
-                abandonUploads(reader.entry().getKey());
-            }
+            abandon(reader.entry());
             throw e;
         }
     }
 
     /** The next attempt may have other headers, so it must not continue these uploads. */
-    private void abandonUploads(String key) {
+    @Override
+    public void abandon(Entry entry) {
         try {
-            uploadsOf(key).forEach(this::abort);
+            if (hasParts(entry)) {
+                uploadsOf(entry.getKey()).forEach(this::abort);
+            }
         } catch (S3Exception e) {
             // A store that refuses the key's name or all uploads in parts has none.
             if (!BucketRefusals.isRefusal(e)) {
@@ -371,7 +372,22 @@ public final class BucketMirror implements ReplicationTarget {
             return false;
         } catch (S3Exception e) {
             return e.statusCode() == HttpURLConnection.HTTP_NOT_FOUND
-                    || e.statusCode() == HttpURLConnection.HTTP_BAD_REQUEST;
+                    || e.statusCode() == HttpURLConnection.HTTP_BAD_REQUEST
+                    || (BucketRefusals.isRefusal(e) && isUnlisted(key));
+        }
+    }
+
+    /** A policy that denies all requests for a key also hides whether it exists, except from a listing. A key precedes its extensions. */
+    private boolean isUnlisted(String key) {
+        ListObjectsV2Request request = ListObjectsV2Request.builder()
+                .bucket(bucket)
+                .prefix(key)
+                .encodingType(EncodingType.URL)
+                .build();
+        try {
+            return S3Listing.keys(s3, request).findFirst().filter(key::equals).isEmpty();
+        } catch (S3Exception e) {
+            return false;
         }
     }
 

@@ -31,7 +31,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes single keys of the target equal to the checkpoint of a round, or lists them as unsent. A file that cannot be sent never costs its
- * earlier copy: that stays at the target, also under the former name of a renamed file. Thread-safe.
+ * earlier copy: that stays at the target, also under the former name of a renamed file.
+ *
+ * <p>The checkpoint keeps a file that a user deletes or replaces. Such an <em>outdated</em> file must not stop the round, because only the
+ * next round brings that change. So the round ends without the file, and its checkpoint says so. Abandoning the round instead would cost
+ * a bucket a full copy. Thread-safe.
  */
 @NullMarked
 final class KeyTransfer {
@@ -54,6 +58,12 @@ final class KeyTransfer {
     /** The keys that this transfer could not send, whether the list had room or not. */
     private final Set<String> failed = ConcurrentHashMap.newKeySet();
 
+    /** New files that were outdated and found no room in the list, until {@link #takeOmitted} has counted them. */
+    private final Set<String> omitted = ConcurrentHashMap.newKeySet();
+
+    /** Whether the round fails at the same position again and again. Any error for an outdated file then counts as a refusal. */
+    private final boolean isStuck;
+
     private final Striped<Lock> renaming = Striped.lazyWeakLock(1024);
 
     /** The set has the new names of renamed files that the round has sent so far. Losing it only sends them twice. */
@@ -62,7 +72,9 @@ final class KeyTransfer {
             ReplicationState sender,
             ReplicationTarget target,
             ReplicationState session,
-            Set<String> renamed) {
+            Set<String> renamed,
+            boolean isStuck) {
+        this.isStuck = isStuck;
         this.store = store;
         this.baseVersion = sender.getBase().getVersion();
         this.checkpoint = ChangedKeys.READ.withAsOfVersion(sender.getPending().getVersion());
@@ -243,10 +255,17 @@ final class KeyTransfer {
             list(refused(key, e), 0);
         } catch (IOException | RuntimeException e) {
             MoorageException unreadable = reader.failure;
-            if (unreadable == null) {
+            if (unreadable != null) {
+                listDamaged(key, reader.failedOffset, unreadable);
+            } else if (isStuck
+                    && target.knowsUnsent()
+                    && !Thread.currentThread().isInterrupted()
+                    && isOutdated(entry)) {
+                target.abandon(entry);
+                list(refused(key, e), 0);
+            } else {
                 throw e;
             }
-            listDamaged(key, reader.failedOffset, unreadable);
         }
         return Optional.of(entry);
     }
@@ -274,7 +293,7 @@ final class KeyTransfer {
                 : unsent.causeOf(key).filter(cause -> entry.isPresent() || unsent.isListed(key));
     }
 
-    private static UnsentKey refused(String key, KeyRefusedException refusal) {
+    private static UnsentKey refused(String key, Exception refusal) {
         return UnsentKey.newBuilder()
                 .setKey(key)
                 .setCause(Cause.CAUSE_REFUSED)
@@ -308,12 +327,67 @@ final class KeyTransfer {
         if (unsent.add(key) || key.getCause() == Cause.CAUSE_SKIPPED) {
             return;
         }
-        if (version == 0) {
-            throw new IOException(
-                    UnsentKeys.describe(key) + "; " + unsent.toProto().getKeysCount()
-                            + " other keys are unsent too, so replication waits. Remove the cause; or save the target's copies of damaged files, change the unsent files, remove spec.replicateTo and add it again");
+        if (version != 0) {
+            unsent.addUnlisted(key.getKey(), version);
+        } else {
+            listBeyondLimit(key);
         }
-        unsent.addUnlisted(key.getKey(), version);
+    }
+
+    /** Stops the round, unless this key or enough of the listed keys no longer need a place in the list. */
+    private void listBeyondLimit(UnsentKey key) throws IOException {
+        Optional<Entry> file = key.getRenamedTo().isEmpty() ? find(key.getKey()) : Optional.empty();
+        if (file.isPresent() && isOutdated(file.get())) {
+            unsent.addUnlisted(key.getKey(), changedAt(file.get()));
+            if (inBase(key.getKey()).isEmpty()) {
+                omitted.add(key.getKey());
+            }
+            return;
+        }
+        List<UnsentKey> others = unsent.toProto().getKeysList();
+        for (UnsentKey other : others) {
+            unlistIfOutdated(other);
+            if (unsent.add(key)) {
+                return;
+            }
+        }
+        throw new IOException(
+                UnsentKeys.describe(key) + "; " + others.size()
+                        + " other keys are unsent too, so replication waits. Remove the cause"
+                        + (file.isPresent()
+                                ? " at the target, or rename, replace or delete the files that it refuses"
+                                : "; or save the target's copies of damaged files, change the unsent files, remove spec.replicateTo and add it again"));
+    }
+
+    /** Moves an outdated file from the list into the range. Drops a key whose deletion this round has yet to send. */
+    private void unlistIfOutdated(UnsentKey listed) throws IOException {
+        String key = listed.getKey();
+        if (!listed.getRenamedTo().isEmpty() || !UnsentKeys.isRetried(listed)) {
+            return;
+        }
+        Optional<Entry> file = find(key);
+        boolean mayUnlist = file.isPresent()
+                ? isOutdated(file.get())
+                : StoreLimits.KEY_ORDER.compare(key, session.getIncoming().getLastKey()) > 0
+                        && inBase(key).isPresent();
+        // Another thread may have tried the key meanwhile.
+        synchronized (unsent) {
+            if (mayUnlist && unsent.get(key).equals(listed) && (file.isPresent() || !failed.contains(key))) {
+                file.ifPresent(entry -> unsent.addUnlisted(key, changedAt(entry)));
+                unsent.remove(key);
+            }
+        }
+    }
+
+    private boolean isOutdated(Entry inCheckpoint) {
+        return store.stat(inCheckpoint.getKey(), ChangedKeys.READ)
+                .filter(present -> changedAt(present) == changedAt(inCheckpoint))
+                .isEmpty();
+    }
+
+    /** Returns true, once, for a new file that was outdated and found no room in the list. */
+    boolean takeOmitted(String key) {
+        return omitted.remove(key);
     }
 
     private int countSkipped(Optional<Entry> entry) {

@@ -58,6 +58,9 @@ public final class ReplicationSender {
     /** Retries of unsent keys delay the other keys. So the pause after the retries lasts at least this many times as long as they took. */
     private static final int RETRY_PAUSE_FACTOR = 10;
 
+    /** After so many attempts without progress, a failure is taken to be about the file and not about the link. */
+    private static final int STUCK_AFTER_ATTEMPTS = 3;
+
     /** What a call of {@link #send} has reached. */
     public enum SendResult {
         /** The target has a new checkpoint, or there was nothing to send. */
@@ -96,6 +99,11 @@ public final class ReplicationSender {
     private final Set<String> renamed = ConcurrentHashMap.newKeySet();
 
     private volatile long nextRetryNanos = System.nanoTime();
+
+    /** Where the latest attempt began, and how many in a row began there. */
+    private ReplicationRound attempted = ReplicationRound.getDefaultInstance();
+
+    private long attempts;
 
     public ReplicationSender(MoorageClient client, VolumeRef volume) {
         this.store = client.store(volume);
@@ -320,7 +328,8 @@ public final class ReplicationSender {
         if (session.getRole() == SiteRole.SITE_ROLE_RESYNCING) {
             return SendResult.TARGET_RESYNCING;
         }
-        RoundTransfer transfer = new RoundTransfer(store, sending, target, session, renamed);
+        RoundTransfer transfer = new RoundTransfer(
+                store, sending, target, session, renamed, countAttempt(session.getIncoming()) > STUCK_AFTER_ATTEMPTS);
         if (!transfer.sendChanges(changes, isResumed)) {
             return SendResult.MORE;
         }
@@ -342,6 +351,14 @@ public final class ReplicationSender {
                 isLast && session.getCopyId() != 0 ? RoleChanges.completeDemotion(next, session.getCopyId()) : next);
         findings.ifPresent(comparison::forget);
         return SendResult.DONE;
+    }
+
+    private synchronized long countAttempt(ReplicationRound round) {
+        boolean isRepeated = RoleChanges.isSameRound(attempted, round)
+                && attempted.getLastKey().equals(round.getLastKey());
+        attempted = round;
+        attempts = isRepeated ? attempts + 1 : 1;
+        return attempts;
     }
 
     private void retryUnsent(RoundTransfer transfer) throws IOException, InterruptedException {

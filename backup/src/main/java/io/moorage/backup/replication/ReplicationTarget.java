@@ -40,6 +40,9 @@ public interface ReplicationTarget extends AutoCloseable {
 
     void put(ReplicationState session, EntryReader reader, SharedPrefix shared) throws IOException;
 
+    /** Discards the parts of a failed {@link #put} that will not be repeated. A standby does that when it commits. */
+    default void abandon(Entry entry) {}
+
     void delete(ReplicationState session, String key) throws IOException;
 
     /** Stores the fields of the root directory of a mountable volume. A bucket has no place for them. */

@@ -63,8 +63,9 @@ final class RoundTransfer {
             ReplicationState sender,
             ReplicationTarget target,
             ReplicationState session,
-            Set<String> renamed) {
-        this.transfer = new KeyTransfer(store, sender, target, session, renamed);
+            Set<String> renamed,
+            boolean isStuck) {
+        this.transfer = new KeyTransfer(store, sender, target, session, renamed, isStuck);
         this.completeUntilMs = (sender.hasBase() ? sender.getBase() : sender.getPending()).getTimeMs();
         this.store = store;
         this.baseVersion = sender.getBase().getVersion();
@@ -211,6 +212,11 @@ final class RoundTransfer {
             }
             for (Map.Entry<String, Future<Integer>> each : sent.entrySet()) {
                 long skipped = round.getCheckpoint().getSkippedEntries() + await(each.getKey(), each.getValue());
+                if (transfer.takeOmitted(each.getKey()) && areChanged) {
+                    // The target never had the file, so its deletion must not count as emptying the target.
+                    round.getCheckpointBuilder()
+                            .setEntries(round.getCheckpoint().getEntries() - 1);
+                }
                 if (areChanged) {
                     round.setLastKey(each.getKey()).getCheckpointBuilder().setSkippedEntries(skipped);
                     noteUnsent();

@@ -37,12 +37,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** Replicates to buckets that behave like those of Amazon, R2, B2 and MinIO. */
@@ -207,9 +209,7 @@ class BucketMirrorTest {
         assertThat(send()).isEqualTo(shortfall);
 
         volume.delete("bad too", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
-        assertThat(send().keys().containsKey("bad too"))
-                .as("a 400 proves that there is no such object")
-                .isEqualTo(status != 400);
+        assertThat(send().keys()).as("the bucket has no such object").doesNotContainKey("bad too");
 
         bucket.refusals = request -> Optional.empty();
         put("y", 1, "");
@@ -364,6 +364,77 @@ class BucketMirrorTest {
         }
         assertThat(left).isEqualTo(Shortfall.NONE);
         assertThat(bucket.objects).hasSize(UnsentKeys.MAX_KEYS + 3);
+    }
+
+    /** What the user does about the files that have stopped the replication. */
+    enum Remedy {
+        DELETE_ALL,
+        DELETE_THE_FIRST,
+        RENAME_ALL
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void replicationResumesWhenRefusedFilesAreGone(Remedy remedy) throws Exception {
+        send();
+        bucket.refusals = request -> Optional.of(Response.error(403, "AccessDenied", "no"))
+                .filter(refusal -> request.path().contains("bad"));
+        // Long keys fill the list sooner.
+        List<String> keys = IntStream.range(10, 40)
+                .mapToObj(i -> "bad" + i + "x".repeat(900))
+                .toList();
+        for (String key : keys) {
+            put(key, 1, "");
+        }
+        assertThatThrownBy(this::send).hasMessageContaining("replication waits");
+        assertThatThrownBy(this::send).hasMessageContaining("replication waits");
+
+        int gone = remedy == Remedy.DELETE_THE_FIRST ? keys.size() / 2 : keys.size();
+        for (String key : keys.subList(0, gone)) {
+            if (remedy == Remedy.RENAME_ALL) {
+                volume.rename(key, key.replace("bad", "good"), ALWAYS, ALWAYS, CallOptions.DEFAULT);
+            } else {
+                volume.delete(key, ALWAYS, CallOptions.DEFAULT);
+            }
+        }
+        put("later", 1, "");
+        bucket.requests.clear();
+
+        assertThat(send().keys()).as("the stopped round ends incomplete").isNotEmpty();
+        assertThat(send().keys()).containsOnlyKeys(keys.subList(gone, keys.size()));
+        assertThat(bucket.objects).containsKey("later").hasSize(remedy == Remedy.RENAME_ALL ? gone + 3 : 3);
+        assertThat(bucket.requests)
+                .as("no full copy")
+                .noneMatch(request -> request.path().endsWith("/z"));
+
+        bucket.refusals = request -> Optional.empty();
+        for (int round = 0;
+                volume.replication().read().getReplication().getBase().hasUnsent();
+                round++) {
+            assertThat(round).isLessThan(keys.size());
+            put("later", 1, "");
+            send();
+        }
+        assertThat(bucket.objects).hasSize(3 + keys.size() - (remedy == Remedy.RENAME_ALL ? 0 : gone));
+    }
+
+    @Test
+    void replicationResumesWhenAFileThatAlwaysFailsIsGone() throws Exception {
+        bucket.refusals = request -> Optional.of(Response.error(507, "XMinioStorageFull", "no"))
+                .filter(refusal -> request.query().containsKey("partNumber"));
+        put("huge", IN_PARTS, "");
+        ReplicationSender sender = new ReplicationSender(CLUSTER.client(), volume.volume());
+        SendPolicy policy = new SendPolicy(false, 0);
+        try (BucketMirror mirror = mirror()) {
+            for (int attempt = 0; attempt < 4; attempt++) {
+                assertThatThrownBy(() -> sender.send(mirror, policy)).hasMessageContaining("cannot send 'huge'");
+            }
+            volume.delete("huge", ALWAYS, CallOptions.DEFAULT);
+            sender.send(mirror, policy);
+        }
+        assertThat(send()).isEqualTo(Shortfall.NONE);
+        assertThat(bucket.objects).containsOnlyKeys(BucketMirror.MARKER, "z");
+        assertThat(bucket.uploads).isEmpty();
     }
 
     @Test

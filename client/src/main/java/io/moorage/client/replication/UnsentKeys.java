@@ -26,7 +26,8 @@ import org.jspecify.annotations.NullMarked;
  *   <li>Skipped entries are only counted, because the entry itself shows that it is skipped.
  *   <li>Damaged files widen a range of keys, which is sent again when the list has room.
  *   <li>Former names of unsent files stay at the target as leftovers, of which the list only says that they exist.
- *   <li>Refusals stop the replication, because so many are not the fault of single keys.
+ *   <li>Refusals stop the replication, because so many are not the fault of single keys. Files that the volume has since deleted or
+ *       replaced widen the range instead.
  * </ul>
  *
  * <p>Thread-safe.
@@ -78,7 +79,7 @@ public final class UnsentKeys {
                 .forEach(key -> lines.add(describe(key)));
         if (!list.getUnlistedFirst().isEmpty()) {
             lines.add("more files from " + quote(list.getUnlistedFirst()) + " to " + quote(list.getUnlistedLast())
-                    + " are damaged");
+                    + " are damaged or refused");
         }
         if (list.getHasLeftovers()) {
             lines.add("the target may keep more keys that the volume has renamed or deleted");
