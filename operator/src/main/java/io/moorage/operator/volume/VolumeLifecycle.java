@@ -20,6 +20,7 @@ import io.moorage.operator.common.GroupIds;
 import io.moorage.operator.common.RetryDelays.NextRound;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.common.StoredLabels;
+import io.moorage.operator.tiering.TierPolicies;
 import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.operator.volume.VolumeLocator.VolumeLocation;
 import io.moorage.protocol.ByteSize;
@@ -492,13 +493,23 @@ final class VolumeLifecycle {
                     group.put(changed);
                     return changed.getSpec();
                 });
+        // A tiered volume may be larger than the disks, which then fill for want of its cold store.
+        Optional<Explanation> coldStore = TierPolicies.findProblem(resource, cluster, volume)
+                .filter(problem -> problem.reason() != Reason.INVALID_SCHEDULE);
         if (step.state() == RestoreState.RUNNING) {
-            return VolumeAssessment.restoring(group, NextRound.SOON, step.message());
+            return VolumeAssessment.restoring(group, NextRound.SOON, step.message())
+                    .orDegradedBy(coldStore);
         }
         if (step.state() != RestoreState.COMPLETE) {
-            Explanation why = new Explanation(step.state().reason(), step.message());
+            String cause = coldStore
+                    .filter(problem -> step.state() == RestoreState.FAILED)
+                    .map(problem ->
+                            ". Without its cold store, all its data must fit on the disks: " + problem.message())
+                    .orElse("");
+            Explanation why = new Explanation(step.state().reason(), step.message() + cause);
             events.warning(resource, why.reason(), why.message());
-            return VolumeAssessment.creating(group, NextRound.AFTER_BACK_OFF, why);
+            return VolumeAssessment.creating(group, NextRound.AFTER_BACK_OFF, why)
+                    .orDegradedBy(coldStore);
         }
         try {
             io.moorage.protocol.v1.Volume complete =

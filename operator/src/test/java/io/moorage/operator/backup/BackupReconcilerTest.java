@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Quantity;
@@ -37,6 +38,7 @@ import io.moorage.crds.ScheduledBackupSpecBuilder;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.StorageUser;
 import io.moorage.crds.StorageUserSpecBuilder;
+import io.moorage.crds.TierTypes;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec.RestoreSource;
 import io.moorage.crds.VolumeSpecBuilder;
@@ -207,10 +209,17 @@ class BackupReconcilerTest {
                 VolumeSpecBuilder.builder()
                         .restoreFrom(new RestoreSource(repository("backup-key"), "photos", null, null))
                         .size(new Quantity("1Mi"))
+                        .tiering(new ObjectMapper()
+                                .convertValue(Map.of("coldStore", "archive"), TierTypes.Tiering.class))
                         .maxEntries(1L)
                         .versioning(Versioning.ENABLED)
                         .objectLock(new ObjectLocking(true, new DefaultRetention(LockMode.COMPLIANCE, 1, null))));
         await().atMost(PATIENCE).until(() -> kubernetes.events("small").contains("RestoreFailed"));
+        await().atMost(PATIENCE).untilAsserted(() -> {
+            var conditions = kubernetes.get(Volume.class, "small").getStatus().conditions();
+            assertThat(TestKubernetes.show(conditions, Moorage.DEGRADED)).isEqualTo("True ColdStoreNotFound");
+            assertThat(conditions.toString()).contains("must fit on the disks: spec.tiering.coldStore is archive");
+        });
         kubernetes
                 .client()
                 .resources(Volume.class)
