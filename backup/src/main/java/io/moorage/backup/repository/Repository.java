@@ -124,9 +124,7 @@ public final class Repository implements Closeable {
         }
         Closeable opened = target;
         try {
-            if (access == Access.EXTEND
-                    && target.list("keys").isEmpty()
-                    && target.read(Target.CONFIG).isEmpty()) {
+            if (access == Access.EXTEND && !RepositoryFiles.exists(target)) {
                 throw new RepositoryException(
                         "the repository in " + target
                                 + " has earlier backups, but is missing now; mount its disk, or put it back."
@@ -145,6 +143,13 @@ public final class Repository implements Closeable {
         } catch (IOException | RuntimeException e) {
             opened.close();
             throw e;
+        }
+    }
+
+    /** Whether a location has a repository, even a damaged one. Needs no password, and writes nothing. */
+    public static boolean exists(TargetLocation location) throws IOException {
+        try (Target target = location.open()) {
+            return RepositoryFiles.exists(target);
         }
     }
 
@@ -188,6 +193,26 @@ public final class Repository implements Closeable {
                                 + (damagedFiles.size() == 1 ? "" : " (and " + (damagedFiles.size() - 1) + " more)")
                                 + " in " + target
                                 + " is damaged; delete damaged files in snapshots/, and run 'restic repair index' for those in index/");
+    }
+
+    /** Whether {@link #backups} lacks a backup, because its file is damaged. */
+    public boolean hasUnreadableBackups() {
+        return damagedFiles.stream().anyMatch(file -> file.startsWith("snapshots/"));
+    }
+
+    /** Returns up to a number of trees that take at most so many bytes in their packs. Reads the index files again. */
+    public List<String> shortTrees(int maxBytes, int limit) throws IOException {
+        List<String> trees = new ArrayList<>();
+        ParallelReads.forEach(
+                indexFiles,
+                path -> files.read(path, IndexFile.class).filter(IndexFile::isWellFormed),
+                (path, content) -> content.stream()
+                        .flatMap(file -> file.packs().stream())
+                        .flatMap(pack -> pack.blobs().stream())
+                        .filter(blob -> blob.type() == BlobType.TREE && blob.length() <= maxBytes)
+                        .limit(limit - trees.size())
+                        .forEach(blob -> trees.add(blob.id())));
+        return trees;
     }
 
     /** Whether a text, which may be null, can name a blob or a pack. */

@@ -45,12 +45,20 @@ record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
         this(target, key, false);
     }
 
+    /** Whether a target has a key, or files that only an earlier key decrypts. */
+    static boolean exists(Target target) throws IOException {
+        return target.read(CONFIG).isPresent()
+                || !target.list("keys").isEmpty()
+                || !target.list("snapshots").isEmpty()
+                || !target.list("index").isEmpty();
+    }
+
     /** @throws RepositoryException if there is no repository, or it has another password or an unknown version */
     static RepositoryFiles open(Target target, String password) throws IOException {
         List<String> names = target.list("keys");
         if (names.isEmpty()) {
             throw new RepositoryException(
-                    target.read(CONFIG).isEmpty()
+                    !exists(target)
                             ? "there is no repository in " + target + "; check the URL"
                             : "the repository in " + target
                                     + " has lost its directory 'keys'; put it back, or use another URL");
@@ -117,8 +125,7 @@ record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
         creation.lock();
         try {
             if (target.read(CONFIG).isEmpty()) {
-                RepositoryFiles files =
-                        target.list("keys").isEmpty() ? createKey(target, password) : open(target, password);
+                RepositoryFiles files = exists(target) ? open(target, password) : createKey(target, password);
                 String id = HexFormat.of().formatHex(RepositoryKey.randomBytes(32));
                 Map<String, Object> config = Map.of("version", VERSION, "id", id, "chunker_polynomial", POLYNOMIAL);
                 target.write(CONFIG, files.key.encrypt(JSON.writeValueAsBytes(config)));

@@ -261,6 +261,15 @@ class RepositoryTest {
     }
 
     @Test
+    void backupsThatHaveLostKeysAndConfigGetNoNewKey() throws IOException {
+        backUp(1);
+        target.files.keySet().removeIf(name -> name.startsWith("keys/") || name.equals(Target.CONFIG));
+
+        assertThatThrownBy(() -> open(Access.APPEND)).hasMessageContaining("has lost its directory 'keys'");
+        assertThat(target.list("keys")).isEmpty();
+    }
+
+    @Test
     void damagedFileOfOneBackupDoesNotHideTheOthers() throws IOException {
         backUp(1);
         String damaged = "snapshots/" + "0".repeat(64);

@@ -293,6 +293,11 @@ public final class LocalClusterClient {
                         Map.of("nodes", nodes, "api", Map.of("replicas", 1, "s3", Map.of("domains", s3Domains))))));
     }
 
+    /** Returns the spec of the StorageCluster; a missing node if there is none. */
+    public JsonNode clusterSpec() throws IOException {
+        return find(CLUSTER).orElse(MissingNode.getInstance()).path("spec");
+    }
+
     /** Returns spec.api.s3.domains of the StorageCluster. */
     public List<String> s3Domains() throws IOException {
         return texts(get(CLUSTER).at("/spec/api/s3/domains"));

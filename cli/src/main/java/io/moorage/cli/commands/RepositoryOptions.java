@@ -118,9 +118,14 @@ final class RepositoryOptions {
         return new SavedPassword(UserText.readBytes(file));
     }
 
-    /** Writes a new password to the default file, if there is none. */
+    /** Writes a new password to the default file, if there is neither that file nor a repository. */
     void createPassword(Session session) throws IOException {
         Path file = keyFile(session);
+        // Another command may create both meanwhile, and writes the file first.
+        if (keyFile == null && !Files.exists(file) && Repository.exists(location(session)) && !Files.exists(file)) {
+            throw Failure.usage("the repository in " + url + " has a password already, but there is no file " + file
+                    + "; copy the file with that password there, or name it with --key-file");
+        }
         if (keyFile == null && !Files.exists(file) && new BackupPassword(session.dataDirectory()).create()) {
             session.info("the backups are encrypted with the password in " + file
                     + "; keep a copy elsewhere: without it, they cannot be decrypted");
@@ -156,11 +161,7 @@ final class RepositoryOptions {
 
     /** Opens the repository, and warns if some of its backups cannot be listed. */
     Repository open(Session session, Repository.Access access) throws IOException {
-        readRegion(session);
-        TargetLocation location = new TargetLocation(
-                        url, Optional.ofNullable(endpoint), Optional.ofNullable(region), credentials(session))
-                .withAddressing(addressing())
-                .withIdentity(true);
+        TargetLocation location = location(session);
         try {
             Repository repository = password(session).open(location, access);
             repository.damagedMetadata().ifPresent(session::warn);
@@ -169,6 +170,13 @@ final class RepositoryOptions {
             warnOfOtherPasswords(session);
             throw Failure.of(ExitCode.FAILED, e.getMessage(), e);
         }
+    }
+
+    private TargetLocation location(Session session) throws IOException {
+        readRegion(session);
+        return new TargetLocation(url, Optional.ofNullable(endpoint), Optional.ofNullable(region), credentials(session))
+                .withAddressing(addressing())
+                .withIdentity(true);
     }
 
     private Map<Credential, String> credentials(Session session) throws IOException {

@@ -1,12 +1,12 @@
 package io.moorage.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.moorage.backup.BackupChoice;
 import io.moorage.backup.MissingFiles;
-import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.cli.CliCommand;
@@ -18,21 +18,24 @@ import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.commands.RestorePlan.PlannedResource;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.StateNames;
+import io.moorage.console.web.ShellLine;
 import io.moorage.crds.Moorage;
+import io.moorage.localkubernetes.Kubeconfig;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reason;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -42,7 +45,7 @@ import picocli.CommandLine.Option;
         description = {
             "Restores volumes from their backups into the local cluster, which may be new.",
             "",
-            "Each volume is created with the settings that it had. Without --volume and --prefix, users and backup schedules are"
+            "Each volume is created with the settings that it had; a warning names those that need a further step. Without --volume and --prefix, users and backup schedules are"
                     + " created too. Existing resources are not changed. For other clusters, use --manifests.",
             "",
             "With --in-place, the files that differ are written into an existing volume instead. Each file is replaced atomically,"
@@ -130,7 +133,8 @@ public final class RestoreCommand extends CliCommand {
         if (manifestsFor == null) {
             DaemonThreads.named("connect").newThread(connection).start();
         }
-        RestorePlan plan = plan();
+        List<String> problems = new ArrayList<>();
+        RestorePlan plan = plan(problems);
         boolean isEverything = volume == null && prefix.isEmpty();
         List<PlannedResource> resources = new ArrayList<>(plan.volumes());
         plan.others(resumeSchedules).stream()
@@ -139,16 +143,20 @@ public final class RestoreCommand extends CliCommand {
         if (replicas != null) {
             plan.volumes().forEach(each -> each.resource().withObject("/spec").put("replicas", replicas));
         }
-        List<String> problems = new ArrayList<>(plan.losses());
+        problems.addAll(plan.losses());
         if (manifestsFor != null) {
             List<PlannedResource> printed = keepKeys ? KeptKeys.addTo(resources, session.clusterClient()) : resources;
             userNames.forEach((former, next) ->
                     RestorePlan.renameUser(printed, former, next).forEach(session::warn));
+            fitSettings(
+                    plan,
+                    new RestoredSettings("kubectl", OptionalInt.empty(), MissingNode.getInstance(), namesOf(printed)));
             printManifests(printed);
         } else {
             Destination destination = await(connection);
             LocalClusterClient cluster = destination.cluster;
-            fitVolumes(plan.volumes(), destination);
+            checkVolumes(plan.volumes(), destination);
+            fitSettings(plan, localSettings(resources, destination));
             for (PlannedResource each : plan.volumes()) {
                 JsonNode secret = each.resource().at("/spec/encryption/keySecretRef/name");
                 if (secret.isTextual() && !dryRun) {
@@ -242,13 +250,11 @@ public final class RestoreCommand extends CliCommand {
         Instant latest = latest();
         StoredBackup backup;
         try (Repository repository = options.open(session, Repository.Access.INSPECT)) {
-            if (at == null && repository.damagedMetadata().isPresent()) {
-                throw Failure.of(
-                        ExitCode.FAILED,
-                        repository.damagedMetadata().get()
-                                + ". The latest backup may be affected, so nothing was changed; choose a backup with --at");
+            BackupChoice choice = choose(repository, latest);
+            if (!choice.shortfalls().isEmpty()) {
+                throw Failure.of(ExitCode.FAILED, "nothing was changed: " + String.join("; ", choice.shortfalls()));
             }
-            backup = choose(repository, latest).get(volume);
+            backup = choice.backups().get(volume);
         }
         RestoreInPlace restore = new RestoreInPlace(
                 session, options, new RestoreInPlace.Request(backup, as == null ? volume : as, prefix, delete, dryRun));
@@ -260,31 +266,28 @@ public final class RestoreCommand extends CliCommand {
         }
     }
 
-    /** Returns the latest backup of each volume that was asked for, by the volume's name. The newest comes last. */
-    private Map<String, StoredBackup> choose(Repository repository, Instant latest) {
-        Map<String, StoredBackup> byVolume = new LinkedHashMap<>(16, 0.75f, true);
-        for (StoredBackup backup : repository.backups()) {
-            backup.tag(VolumeBackup.VOLUME)
-                    .filter(saved -> (volume == null || volume.equals(saved))
-                            && !backup.at().isAfter(latest))
-                    .ifPresent(saved -> byVolume.put(saved, backup));
+    /** Chooses the backups of the volumes that were asked for, and fails if there is none. */
+    private BackupChoice choose(Repository repository, Instant latest) throws IOException {
+        BackupChoice choice = BackupChoice.of(repository, Optional.ofNullable(volume), latest, "--at");
+        if (choice.backups().isEmpty()) {
+            List<String> lines = new ArrayList<>(choice.shortfalls());
+            lines.add("there is no such backup; `" + session.moorage() + " backup ls` shows which there are");
+            throw Failure.ofLines(
+                    repository.hasUnreadableBackups() ? ExitCode.FAILED : ExitCode.NOT_FOUND, lines, null);
         }
-        if (byVolume.isEmpty()) {
-            throw Failure.of(
-                    ExitCode.NOT_FOUND,
-                    "there is no such backup; `" + session.moorage() + " backup ls` shows which there are");
-        }
-        return byVolume;
+        return choice;
     }
 
-    private RestorePlan plan() throws IOException {
+    /** Adds to the problems what the chosen backups lack. */
+    private RestorePlan plan(List<String> problems) throws IOException {
         Instant latest = latest();
         options.readRegion(session);
         RestorePlan plan =
                 new RestorePlan(manifestsFor == null ? LocalCluster.NAME : manifestsFor, options.field("restore"));
         try (Repository repository = options.open(session, Repository.Access.INSPECT)) {
-            for (Map.Entry<String, StoredBackup> each :
-                    choose(repository, latest).entrySet()) {
+            BackupChoice choice = choose(repository, latest);
+            problems.addAll(choice.shortfalls());
+            for (Map.Entry<String, StoredBackup> each : choice.backups().entrySet()) {
                 MissingFiles.forEach(
                         repository,
                         each.getValue(),
@@ -337,8 +340,8 @@ public final class RestoreCommand extends CliCommand {
         }
     }
 
-    /** Checks that the names of the volumes are free, and lowers their replicas to what the cluster can hold. */
-    private void fitVolumes(List<PlannedResource> volumes, Destination destination) throws IOException {
+    /** Checks that the names of the volumes are free, and that the cluster has the nodes for --replicas. */
+    private void checkVolumes(List<PlannedResource> volumes, Destination destination) throws IOException {
         int nodes = destination.nodes;
         if (replicas != null && replicas > nodes) {
             throw Failure.usage("--replicas is " + replicas + ", but the cluster has "
@@ -359,11 +362,37 @@ public final class RestoreCommand extends CliCommand {
                                 + ", or discard that data with `" + session.moorage() + " volume rm --force "
                                 + each.name() + "`");
             }
-            ObjectNode settings = each.resource().withObject("/spec");
-            if (settings.path("replicas").asInt(3) > nodes) {
-                settings.put("replicas", nodes - 1 + nodes % 2);
-            }
         }
+    }
+
+    private void fitSettings(RestorePlan plan, RestoredSettings settings) {
+        plan.volumes().forEach(each -> settings.fit(each).forEach(session::warn));
+    }
+
+    private RestoredSettings localSettings(List<PlannedResource> resources, Destination destination)
+            throws IOException {
+        Set<String> present = namesOf(resources);
+        // This command creates the wrapping keys that are missing.
+        resources.forEach(each -> present.add("Secret/"
+                + each.resource().at("/spec/encryption/keySecretRef/name").asText()));
+        destination
+                .cluster
+                .listKind(RestorePlan.resource("StorageUser", "any"))
+                .forEach(user ->
+                        present.add("StorageUser/" + user.at("/metadata/name").asText()));
+        return new RestoredSettings(
+                ShellLine.of(
+                        "kubectl --kubeconfig",
+                        session.dataDirectory().resolve(Kubeconfig.FILE).toString()),
+                OptionalInt.of(destination.nodes),
+                destination.cluster.clusterSpec(),
+                present);
+    }
+
+    private static Set<String> namesOf(List<PlannedResource> resources) {
+        return resources.stream()
+                .map(each -> each.kind() + "/" + each.name())
+                .collect(Collectors.toCollection(HashSet::new));
     }
 
     /** Creates the resources that do not exist, unless this is a dry run, and returns them as KIND/NAME. Adds conflicts to the problems. */

@@ -91,7 +91,8 @@ final class RestorePlan {
     }
 
     /**
-     * Adds a volume, unless a prefix is given that none of its keys has. Add the oldest backup first.
+     * Adds a volume, unless a prefix is given that none of its keys has. Add the oldest backup first. {@link RestoredSettings} must
+     * fit the volume before it is created.
      *
      * @param name of the new volume
      */
@@ -116,8 +117,8 @@ final class RestorePlan {
                 .ifPresent(count -> losses.add("the backup of volume " + name + " lacks " + count
                         + " files that were unreadable; an older one (--at) may have them"));
         volume.withObject("/metadata").put("name", name);
-        // A restored volume is a new one, and has no part in the replication of the original.
-        volume.withObject("/spec").remove(List.of("cloneFrom", "replicateTo", "role", "promotion"));
+        // The backup of a clone has all of its files.
+        volume.withObject("/spec").remove("cloneFrom");
         if (backup.tag(VolumeBackup.ENCRYPTED).isPresent()
                 && !volume.path("spec").has("encryption")) {
             // A clone had the key of its source.

@@ -8,15 +8,24 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
+import io.moorage.cli.Console;
+import io.moorage.cli.MoorageCommand;
 import io.moorage.cli.commands.RestorePlan.PlannedResource;
+import io.moorage.client.VolumeStore;
 import io.moorage.objectstore.TargetLocation;
 import io.moorage.testkit.InProcessCluster;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -71,5 +80,63 @@ class RestorePlanTest {
         assertThat(others.get(1).resource().at("/spec/repository")).isEqualTo(field);
         assertThat(others.get(1).resource().at("/spec/suspend").asBoolean()).isTrue();
         assertThat(plan.losses()).isEmpty();
+    }
+
+    @Test
+    void restoreNamesWhatItLeavesOut(@TempDir Path directory) throws Exception {
+        Path backups = directory.resolve("backups");
+        TargetLocation location =
+                new TargetLocation(backups.toUri().toString(), Optional.empty(), Optional.empty(), Map.of());
+        JsonNode spec =
+                RestoredSettingsTest.parse(RestoredSettingsTest.SELF_CONTAINED + RestoredSettingsTest.NEEDING_A_STEP);
+        List<StoredBackup> stored = new ArrayList<>();
+        try (InProcessCluster cluster = new InProcessCluster(directory.resolve("cluster"), 1, Map.of());
+                Repository repository = Repository.open(location, "key", Repository.Access.APPEND)) {
+            VolumeStore photos = cluster.volume("photos");
+            for (VolumeStore volume : List.of(photos, photos, cluster.volume("mail"))) {
+                stored.add(new VolumeBackup(volume, repository, 0, 1e9)
+                        .run(
+                                Instant.parse("202" + stored.size() + "-01-01T00:00:00Z"),
+                                "old",
+                                "kind: Volume\nspec: " + spec,
+                                List.of()));
+            }
+        }
+        Files.writeString(directory.resolve("backup.key"), "key");
+        assertThat(restore(directory, 1, "--at=2021-06-01T00:00:00Z"))
+                .contains("the oldest backup of volume 'mail' is of 2022", "printing Volume photos");
+
+        for (StoredBackup backup : stored.subList(1, 3)) {
+            Files.writeString(backups.resolve("snapshots").resolve(backup.id()), "damaged");
+        }
+        assertThat(restore(directory, 1))
+                .contains(
+                        "'mail' of 2022-01-01T00:00:00Z is unreadable, and there is no older one",
+                        "'photos' of 2021-01-01T00:00:00Z is unreadable, and the older one is of 2020");
+        assertThat(restore(directory, 1, "--volume=photos", "--at=2021-06-01T00:00:00Z"))
+                .contains("set --at to 2020-01-01T00:00:00Z");
+
+        String accepted = restore(directory, 0, "--volume=photos", "--at=2020-01-01T00:00:00Z");
+        JsonNode restored = RestoredSettingsTest.parse(accepted.substring(accepted.lastIndexOf("---")))
+                .path("spec");
+        assertThat(spec.properties())
+                .filteredOn(field -> !field.getValue().equals(restored.get(field.getKey())))
+                .map(Map.Entry::getKey)
+                .containsExactly("replicateTo", "role")
+                .allMatch(field -> accepted.contains("spec." + field));
+    }
+
+    private static String restore(Path directory, int exitCode, String... options) {
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(text, true, StandardCharsets.UTF_8);
+        int actual = MoorageCommand.run(
+                new Console(InputStream.nullInputStream(), out, out, false),
+                Map.of("MOORAGE_DATA", directory.toString()),
+                Stream.concat(
+                                Stream.of("restore", "--manifests=new", "--from=" + directory.resolve("backups")),
+                                Stream.of(options))
+                        .toArray(String[]::new));
+        assertThat(actual).as("%s", text).isEqualTo(exitCode);
+        return text.toString(StandardCharsets.UTF_8);
     }
 }

@@ -1,6 +1,7 @@
 package io.moorage.mover.backup;
 
 import com.google.common.base.Ascii;
+import io.moorage.backup.BackupChoice;
 import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.VolumeRestore;
 import io.moorage.backup.repository.Repository;
@@ -18,7 +19,6 @@ import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
@@ -82,7 +82,16 @@ record RestoreChecks(RestoreWork work, VolumeStore store) {
     /** Returns the backup that the source names now, if the volume may have it. */
     StoredBackup choose(Repository repository) throws IOException {
         try {
-            StoredBackup backup = latest(repository);
+            BackupChoice choice = choice(repository);
+            if (!choice.shortfalls().isEmpty()) {
+                throw new RepositoryException(String.join("; ", choice.shortfalls()));
+            }
+            StoredBackup backup = choice.backups().get(savedName());
+            if (backup == null) {
+                throw new RepositoryException(
+                        "the repository " + work.getRepository().getStore().getUrl() + " has no backup of a volume '"
+                                + savedName() + "'");
+            }
             checkEncryption(backup);
             new VolumeRestore(repository, backup).checkPrefix(work.getPrefix());
             return backup;
@@ -102,9 +111,11 @@ record RestoreChecks(RestoreWork work, VolumeStore store) {
                     + " was deleted during the restore; make a new Restore"));
         }
         // spec.restoreFrom may have changed. A newer backup of the same volume is no change.
-        StoredBackup named = latest(repository);
+        StoredBackup named = choice(repository).backups().get(savedName());
         StoredBackup backup = recorded.filter(first -> first.equals(named)
-                        || (work.getAt().isEmpty() && first.paths().equals(named.paths())))
+                        || (named != null
+                                && work.getAt().isEmpty()
+                                && first.paths().equals(named.paths())))
                 .orElseThrow(
                         () -> new RepositoryException(
                                 "the volume has a part of backup " + id
@@ -113,25 +124,16 @@ record RestoreChecks(RestoreWork work, VolumeStore store) {
         return backup;
     }
 
-    private StoredBackup latest(Repository repository) throws RepositoryException {
-        String field = work.hasInPlace() ? "spec.source.at" : "spec.restoreFrom.at";
-        String saved = work.getSourceVolume().isEmpty() ? name() : work.getSourceVolume();
-        Optional<String> damage = repository.damagedMetadata();
-        if (work.getAt().isEmpty() && damage.isPresent()) {
-            throw new RepositoryException(damage.get() + ". The latest backup may be affected; to go on, set " + field);
-        }
-        Instant at = work.getAt().isEmpty() ? Instant.MAX : Instant.parse(work.getAt());
-        List<StoredBackup> ofVolume = BackupTags.tagged(repository.backups(), VolumeBackup.VOLUME, saved);
-        return ofVolume.stream()
-                .filter(backup -> !backup.at().isAfter(at))
-                .reduce((older, newer) -> newer)
-                .orElseThrow(() -> new RepositoryException(
-                        ofVolume.isEmpty()
-                                ? "the repository "
-                                        + work.getRepository().getStore().getUrl() + " has no backup of a volume '"
-                                        + saved + "'"
-                                : "the oldest backup of volume '" + saved + "' is of "
-                                        + ofVolume.get(0).at() + ", after " + field));
+    private BackupChoice choice(Repository repository) throws IOException {
+        return BackupChoice.of(
+                repository,
+                Optional.of(savedName()),
+                work.getAt().isEmpty() ? Instant.MAX : Instant.parse(work.getAt()),
+                work.hasInPlace() ? "spec.source.at" : "spec.restoreFrom.at");
+    }
+
+    private String savedName() {
+        return work.getSourceVolume().isEmpty() ? name() : work.getSourceVolume();
     }
 
     /** Refuses to store the data of an encrypted volume as plain text without consent. */

@@ -278,6 +278,26 @@ class RepositoryJobsTest {
     }
 
     @Test
+    void olderBackupStandsInForAnUnreadableOneOnlyByItsExactTime() throws Exception {
+        put(source, "file", 10);
+        String older = backUp("older", work -> work);
+        VolumeStore target = CLUSTER.newVolume();
+        String time = finish(new RestoreJob(assigned, () -> restore(target, work -> work)))
+                .getRestore()
+                .getBackupTime();
+        put(source, "file", 20);
+        Files.writeString(repository.resolve("snapshots").resolve(backUp("newer", work -> work)), "damaged");
+
+        assertRetried(restore(target, work -> work), "is unreadable, and the older one is of " + time);
+        assertRetried(
+                restore(target, work -> work.setAt("2999-01-01T00:00:00Z")), "set spec.restoreFrom.at to " + time);
+        assertThat(finish(new RestoreJob(assigned, () -> restore(target, work -> work.setAt(time))))
+                        .getRestore()
+                        .getBackupId())
+                .isEqualTo(older);
+    }
+
+    @Test
     void refusalsEndOnlyARestoreInPlace() throws Exception {
         put(source, "file", 10);
         String id = backUp("uid", work -> work.setEncrypted(true));

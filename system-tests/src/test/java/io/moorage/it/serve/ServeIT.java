@@ -221,6 +221,11 @@ class ServeIT {
         assertThat(server.output()).contains(secret, "https://127.0.0.1:" + server.s3Port);
         Path file = Files.write(directory.resolve("file"), new byte[3 << 20]);
         server.moorage(0, "put", file.toString(), "photos:a");
+        Path foreign = Files.createDirectory(directory.resolve("foreign"));
+        Files.createFile(foreign.resolve("config"));
+        assertThat(server.moorage(2, "backup", "create", "photos", "--to", foreign.toString()))
+                .contains("has a password already");
+        assertThat(server.data.resolve("backup.key")).doesNotExist();
         server.moorage(0, "snapshot", "create", "photos@before");
         server.moorage(
                 0,
