@@ -192,7 +192,7 @@ public final class Repository implements Closeable {
                         first -> first
                                 + (damagedFiles.size() == 1 ? "" : " (and " + (damagedFiles.size() - 1) + " more)")
                                 + " in " + target
-                                + " is damaged; delete damaged files in snapshots/, and run 'restic repair index' for those in index/");
+                                + " is damaged; put damaged files back from a copy. Otherwise move those in snapshots/ away, and run 'restic repair index' for those in index/");
     }
 
     /** Whether {@link #backups} lacks a backup, because its file is damaged. */
