@@ -69,12 +69,10 @@ public record BackupChoice(Map<String, StoredBackup> backups, List<String> short
             findUnreadable(repository, at).forEach((name, lost) -> {
                 StoredBackup readable = chosen.get(name);
                 if (isWanted.test(name) && (readable == null || readable.at().isBefore(lost))) {
-                    shortfalls.add(
-                            "the backup of volume '" + name + "' of " + lost + " is unreadable, "
-                                    + (readable == null
-                                            ? "and there is no older one"
-                                            : "and the older one is of " + readable.at())
-                                    + "; put its file back from a copy, or move the file away and get its data with `restic recover`");
+                    shortfalls.add("the backup of volume '" + name + "' of " + lost + " is unreadable, "
+                            + (readable == null
+                                    ? "and there is no older one"
+                                    : "and the older one is of " + readable.at()));
                 }
             });
         }

@@ -355,7 +355,7 @@ final class KeyTransfer {
                 UnsentKeys.describe(key) + "; " + others.size()
                         + " other keys are unsent too, so replication waits. Remove the cause"
                         + (file.isPresent()
-                                ? " at the target, or rename, replace or delete the files that it refuses"
+                                ? " at the target, or rename the files that it refuses. It lacks these files, so save them before you replace or delete them"
                                 : "; or save the target's copies of damaged files, change the unsent files, remove spec.replicateTo and add it again"));
     }
 

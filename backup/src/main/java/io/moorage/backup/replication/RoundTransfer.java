@@ -57,6 +57,7 @@ final class RoundTransfer {
     private final ReplicationRound.Builder round;
     private final KeyTransfer transfer;
     private final long completeUntilMs;
+    private final long formerEntries;
 
     RoundTransfer(
             VolumeStore store,
@@ -67,6 +68,8 @@ final class RoundTransfer {
             boolean isStuck) {
         this.transfer = new KeyTransfer(store, sender, target, session, renamed, isStuck);
         this.completeUntilMs = (sender.hasBase() ? sender.getBase() : sender.getPending()).getTimeMs();
+        this.formerEntries =
+                Math.max(sender.getBase().getEntries(), session.getBase().getEntries());
         this.store = store;
         this.baseVersion = sender.getBase().getVersion();
         this.version = sender.getPending().getVersion();
@@ -212,8 +215,12 @@ final class RoundTransfer {
             }
             for (Map.Entry<String, Future<Integer>> each : sent.entrySet()) {
                 long skipped = round.getCheckpoint().getSkippedEntries() + await(each.getKey(), each.getValue());
-                if (transfer.takeOmitted(each.getKey()) && areChanged) {
+                if (transfer.takeOmitted(each.getKey())
+                        && areChanged
+                        && round.getCheckpoint().getEntries() > formerEntries) {
                     // The target never had the file, so its deletion must not count as emptying the target.
+                    // But it may have the file under a former name, so the count never falls below that of the last
+                    // round.
                     round.getCheckpointBuilder()
                             .setEntries(round.getCheckpoint().getEntries() - 1);
                 }

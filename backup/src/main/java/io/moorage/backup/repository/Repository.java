@@ -192,7 +192,7 @@ public final class Repository implements Closeable {
                         first -> first
                                 + (damagedFiles.size() == 1 ? "" : " (and " + (damagedFiles.size() - 1) + " more)")
                                 + " in " + target
-                                + " is damaged; put damaged files back from a copy. Otherwise move those in snapshots/ away, and run 'restic repair index' for those in index/");
+                                + " is damaged; put damaged files back from a copy. Otherwise run 'restic repair index' for those in index/. For those in snapshots/, move the files away and run 'restic recover' at once, because the next pruning would delete their data");
     }
 
     /** Whether {@link #backups} lacks a backup, because its file is damaged. */

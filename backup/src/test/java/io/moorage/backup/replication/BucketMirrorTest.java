@@ -419,6 +419,26 @@ class BucketMirrorTest {
     }
 
     @Test
+    void filesThatAreDeletedAfterARefusedRenameStillCountAsCopies() throws Exception {
+        for (int i = 0; i < 30; i++) {
+            put("old/" + i + "x".repeat(900), 1, "");
+        }
+        send();
+        long copies = volume.replication().read().getReplication().getBase().getEntries();
+        bucket.refusals = request -> Optional.of(Response.error(403, "AccessDenied", "no"))
+                .filter(refusal -> request.path().contains("bad"));
+        volume.rename("old/", "bad/", ALWAYS, ALWAYS, CallOptions.DEFAULT);
+        assertThatThrownBy(this::send).hasMessageContaining("replication waits");
+        for (int i = 0; i < 30; i++) {
+            volume.delete("bad/" + i + "x".repeat(900), ALWAYS, CallOptions.DEFAULT);
+        }
+        send();
+        // The guard against mass deletions compares the next round with this count.
+        assertThat(volume.replication().read().getReplication().getBase().getEntries())
+                .isEqualTo(copies);
+    }
+
+    @Test
     void replicationResumesWhenAFileThatAlwaysFailsIsGone() throws Exception {
         bucket.refusals = request -> Optional.of(Response.error(507, "XMinioStorageFull", "no"))
                 .filter(refusal -> request.query().containsKey("partNumber"));

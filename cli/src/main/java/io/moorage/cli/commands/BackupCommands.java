@@ -67,12 +67,17 @@ public final class BackupCommands extends CliCommand.Group {
         @Override
         protected ExitCode run() throws IOException {
             LocalClusterClient cluster = session.clusterClient();
-            if (cluster.find(RestorePlan.resource("Volume", volume)).isEmpty()) {
+            Optional<JsonNode> found = cluster.find(RestorePlan.resource("Volume", volume));
+            if (found.isEmpty()) {
                 throw Failure.of(
                         ExitCode.NOT_FOUND,
                         "there is no volume '" + volume + "'; see `" + session.moorage() + " volume ls`");
             }
-            repository.createPassword(session);
+            repository.createPassword(
+                    session,
+                    newRepository
+                            ? ""
+                            : found.get().at("/spec/restoreFrom/repository/url").asText());
             String name = volume + "-" + NAME_SUFFIX.format(Instant.now());
             ObjectNode resource = RestorePlan.resource("Backup", name);
             resource.withObject("/spec/source/volumeRef").put("name", volume);

@@ -118,11 +118,19 @@ final class RepositoryOptions {
         return new SavedPassword(UserText.readBytes(file));
     }
 
-    /** Writes a new password to the default file, if there is neither that file nor a repository. */
-    void createPassword(Session session) throws IOException {
+    /**
+     * Writes a new password to the default file, if there is neither that file nor a repository.
+     *
+     * @param knownUrl of a repository that exists even if its disk is not mounted now; may be empty
+     */
+    void createPassword(Session session, String knownUrl) throws IOException {
         Path file = keyFile(session);
         // Another command may create both meanwhile, and writes the file first.
-        if (keyFile == null && !Files.exists(file) && Repository.exists(location(session)) && !Files.exists(file)) {
+        if (keyFile == null
+                && !Files.exists(file)
+                && ((url + "/").replaceAll("/+", "/").equals((knownUrl + "/").replaceAll("/+", "/"))
+                        || Repository.exists(location(session)))
+                && !Files.exists(file)) {
             throw Failure.usage("the repository in " + url + " has a password already, but there is no file " + file
                     + "; copy the file with that password there, or name it with --key-file");
         }

@@ -297,9 +297,10 @@ public final class RestoreCommand extends CliCommand {
             }
         }
         if (plan.volumes().isEmpty()) {
-            throw Failure.of(
-                    ExitCode.NOT_FOUND,
+            ExitCode code = problems.isEmpty() ? ExitCode.NOT_FOUND : ExitCode.FAILED;
+            problems.add(
                     "no saved key begins with --prefix '" + prefix + "'; check it, or try an older backup with --at");
+            throw Failure.ofLines(code, problems, null);
         }
         return plan;
     }

@@ -106,6 +106,9 @@ record RestoreChecks(RestoreWork work, VolumeStore store) {
         Optional<StoredBackup> recorded = repository.backups().stream()
                 .filter(backup -> backup.id().startsWith(id))
                 .findFirst();
+        if (recorded.isEmpty() && repository.hasUnreadableBackups()) {
+            throw new RepositoryException(repository.damagedMetadata().orElseThrow());
+        }
         if (work.hasInPlace()) {
             return recorded.orElseThrow(() -> JobFailure.permanent("backup " + Ascii.truncate(id, SHOWN_ID_DIGITS, "")
                     + " was deleted during the restore; make a new Restore"));

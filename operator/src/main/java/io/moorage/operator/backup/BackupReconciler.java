@@ -273,21 +273,27 @@ public final class BackupReconciler implements Reconciler<Backup> {
         return next.isZero() ? control : control.rescheduleAfter(next);
     }
 
-    /** Whether another Backup of the namespace was stored in the same repository. */
-    private static boolean expectsRepository(Backup backup, Context<Backup> context) {
+    /** Whether another Backup of the namespace was stored in the same repository, or the volume was restored from there. */
+    private static boolean expectsRepository(Backup backup, BackupState state, Context<Backup> context) {
+        String address = addressOf(backup.getSpec().repository());
+        boolean isOrigin = Optional.ofNullable(state.resource().getSpec().restoreFrom())
+                .filter(origin -> addressOf(origin.repository()).equals(address))
+                .isPresent();
         return !Boolean.parseBoolean(CustomResources.annotations(backup).get(NEW_REPOSITORY))
-                && context.getPrimaryCache()
-                        .list(backup.getMetadata().getNamespace())
-                        .filter(other -> isStored(other) && other.unreadable().isEmpty())
-                        .anyMatch(other -> addressOf(other).equals(addressOf(backup)));
+                && (isOrigin
+                        || context.getPrimaryCache()
+                                .list(backup.getMetadata().getNamespace())
+                                .filter(other ->
+                                        isStored(other) && other.unreadable().isEmpty())
+                                .anyMatch(other ->
+                                        addressOf(other.getSpec().repository()).equals(address)));
     }
 
     static boolean isStored(Backup backup) {
         return backup.getStatus() != null && backup.getStatus().backupId() != null;
     }
 
-    private static String addressOf(Backup backup) {
-        BackupRepository repository = backup.getSpec().repository();
+    private static String addressOf(BackupRepository repository) {
         return (repository.endpoint() + "/ " + repository.url() + "/").replaceAll("/+", "/");
     }
 
@@ -300,7 +306,7 @@ public final class BackupReconciler implements Reconciler<Backup> {
                 .setBytesPerSecond(PromisedSpace.bytes(backup.getSpec().bytesPerSecond()))
                 .setCluster(state.cluster().getMetadata().getName())
                 .setResources(SavedResources.yaml(kubernetes, state))
-                .setExpectsRepository(expectsRepository(backup, context))
+                .setExpectsRepository(expectsRepository(backup, state, context))
                 .setVolumeUid(state.resource().getMetadata().getUid())
                 .setSchedule(CustomResources.annotations(backup).getOrDefault(ScheduledBackupReconciler.SCHEDULE, ""))
                 .setEncrypted(CustomResources.isEncrypted(state.resource()));
