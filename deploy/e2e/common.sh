@@ -311,13 +311,13 @@ YAML
 volume() { # NAME DELETION-POLICY
   printf 'apiVersion: %s\nkind: Volume\nmetadata:\n  name: %s\nspec:\n  clusterRef:\n    name: main\n  replicas: 3\n  deletionPolicy: %s\n---\n' "$api_version" "$1" "$2"
 }
-back_up_photos() { # NAME: into the volume "backups", with the Secret "backup-key"
+back_up() { # NAME VOLUME: into the volume "backups", with the Secret "backup-key"
   k apply --filename - >/dev/null <<YAML
 apiVersion: $api_version
 kind: Backup
 metadata: {name: $1}
 spec:
-  source: {volumeRef: {name: photos}}
+  source: {volumeRef: {name: $2}}
   repository:
     url: s3://backups/repository
     endpoint: https://main-api.$namespace.svc:9000

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Loses both Secrets with the default key for SSE-S3, and then a repository of backups. Fails if the operator draws a new key while an
 # object needs the lost one, if the status hides the loss, or if a backup begins a new repository unasked.
+# It also empties the term files of two nodes, and restores beside an unreadable backup.
 #
 # common.sh has more settings. The client's curl must sign requests, as it does from version 7.75 on.
 # Needs: helm jq
@@ -55,15 +56,43 @@ wait_for "$patience" "the operator draws a new key" has_key
 wait_for "$patience" "objects are stored again" stores photos/object
 wait_for "$patience" "the volume is Ready again" holds volume/photos Ready
 
-step "a backup fails if its repository is gone"
+step "two nodes start with empty term files, and need no recovery"
+uids | grep -v main-node-2 >"$work/before"
+for pod in main-node-{0,1}; do
+  # shellcheck disable=SC2016 # the pod's shell expands it
+  on_disk "$pod" 'files=$(find . -name raft-meta 2>/dev/null); truncate --size 0 $files'
+done
+kill_pods main-node-{0,1}
+wait_for "$patience" "both pods are new" all_new
+has_term_again() { k logs --selector app.kubernetes.io/component=storage-node --tail -1 | grep 'had lost its term'; }
+wait_for "$patience" "a replica learns its term" has_term_again
+recovered
+wait_for "$patience" "the object is read again" reads photos/object
+
+step "a restore waits while a backup is unreadable, and names its missing cold store"
 k create secret generic backup-key --from-literal key=of-this-test >/dev/null
-back_up_photos first
+back_up first photos
 wait_for "$patience" "the first backup is complete" holds backups.moorage.io/first Ready
+unreadable=backups/repository/snapshots/$(printf '%064d' 0)
+equal "status of the upload" "$(s3_status "$unreadable" '-T /work/object')" 200
+volume restored Delete | sed "s|^  replicas: 3|&\n  tiering: {coldStore: absent, after: 1h}\n  restoreFrom: {volume: photos, repository: $(
+  get backups.moorage.io/first '{.spec.repository}')}|" | k apply --filename - >/dev/null
+names_damage() { message volume/restored Ready | grep 'set spec.restoreFrom.at to'; }
+wait_for "$patience" "the volume names the damage" names_damage
+equal "reason of Degraded" "$(reason volume/restored Degraded)" ColdStoreNotFound
+equal "status of the deletion" "$(s3_status "$unreadable" '-X DELETE')" 204
+wait_for "$patience" "the volume is restored" reads restored/object
+
+step "a backup fails if its repository is gone"
 in_client "curl -sf -o /dev/null --cacert /credentials/ca.crt -u \$(cat /credentials/accessKeyId):\$(cat /credentials/secretAccessKey) \
   -X DELETE \"\$API/storage/volumes/backups/files/repository/?recursive=true\""
-back_up_photos second
-refused() { get backups.moorage.io/second '{.status.conditions[*].message}' | grep -i 'new-repository'; }
-wait_for "$patience" "the second backup names the missing repository" refused
+back_up second photos
+refused() { get "backups.moorage.io/$1" '{.status.conditions[*].message}' | grep -i 'new-repository'; }
+wait_for "$patience" "the second backup names the missing repository" refused second
 say "$(get backups.moorage.io/second "{.status.conditions[?(@.type=='Ready')].message}")"
+# A restored cluster has no earlier Backup, so only the volume knows the repository.
+for name in second first; do k delete "backups.moorage.io/$name" --timeout "${patience}s" >/dev/null; done
+back_up third restored
+wait_for "$patience" "the backup of the restored volume names it too" refused third
 equal "status of the repository's config" "$(s3_status backups/repository/config)" 404
 summary

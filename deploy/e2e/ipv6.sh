@@ -49,7 +49,7 @@ wait_for 60 "the client is admitted" s3_answers 200 photos/bulk/large
 
 step "the mover makes a backup"
 k create secret generic backup-key --from-literal key=of-this-test >/dev/null
-back_up_photos first
+back_up first photos
 wait_for "$patience" "the backup is complete" holds backups.moorage.io/first Ready
 
 step "a client and a mount write while pods get new addresses"
