@@ -5,6 +5,7 @@ import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Role;
+import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.NullMarked;
 
@@ -36,6 +37,23 @@ public record LogEnd(long term, long index) implements Comparable<LogEnd> {
         return intact.isAfter(ofIntactPart(other)) && !of(other).isAfter(intact);
     }
 
+    /** Whether an undamaged replica that is stopped or starting may have writes that a damaged one lacks. */
+    public static boolean mustRunFirst(ReplicaInfo replica, ReplicaInfo damaged) {
+        return damaged.hasClosedLog()
+                && !replica.hasClosedLog()
+                && (replica.getMembersCount() == 0 || replica.getState() == ReplicaState.REPLICA_STATE_FAILED)
+                && (of(replica).equals(NONE) || of(replica).isAfter(ofIntactPart(damaged)));
+    }
+
+    /** Whether a replica that has lost only its term can learn it from the replicas that answer, which are given by node id. */
+    public static boolean isReturning(ReplicaInfo replica, Map<String, ReplicaInfo> answers) {
+        return replica.getClosedLog().getAwaitedCount() > 0
+                && replica.getClosedLog().getAwaitedList().stream()
+                        .map(answers::get)
+                        .allMatch(
+                                answer -> answer != null && highestTerm(answer).isPresent());
+    }
+
     /** Whether a group could continue on a replica. A damaged one must know its members, and be a copy rather than shards. */
     public static boolean canContinue(GroupId group, String nodeId, ReplicaInfo replica) {
         return !replica.hasClosedLog()
@@ -48,7 +66,10 @@ public record LogEnd(long term, long index) implements Comparable<LogEnd> {
     public static OptionalLong highestTerm(ReplicaInfo replica) {
         boolean isKnown = replica.getRole() != Role.ROLE_UNSPECIFIED
                 || replica.getTerm() > 0
-                || replica.getState() == ReplicaState.REPLICA_STATE_DAMAGED;
+                // A damaged replica never acts again, unless it awaits the terms. Its log must then have been read.
+                || (replica.getState() == ReplicaState.REPLICA_STATE_DAMAGED
+                        && (!replica.getClosedLog().getAwaitsTerms()
+                                || replica.getClosedLog().getAwaitedCount() > 0));
         return isKnown ? OptionalLong.of(Math.max(replica.getTerm(), of(replica).term())) : OptionalLong.empty();
     }
 

@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -216,6 +215,20 @@ public record GroupRecovery(
                                         : "make that replica work first (" + other.getReason() + ")")
                                 + ", or turn off that node to give up these writes");
             }
+            if (other != null && LogEnd.mustRunFirst(other, chosen)) {
+                throw unsafe(
+                        group.id(),
+                        member + " is not damaged, and may have writes that " + survivor
+                                + " lacks; make that replica work first (" + other.getReason()
+                                + "), or turn off that node to give up its data");
+            }
+        }
+        Optional<String> later = damaged.findLater(survivor).filter(member -> !isNamed(member, lost));
+        if (later.isPresent()) {
+            throw unsafe(
+                    group.id(),
+                    compare(damaged, later.get(), chosen) + ". To give up its writes, add "
+                            + Members.nameOf(later.get()) + " to --lost");
         }
         return survivor;
     }
@@ -235,10 +248,7 @@ public record GroupRecovery(
         if (end.isAfter(otherEnd)) {
             return choice + " may keep later writes, up to " + end + ", but may lose " + risk
                     + "; to choose it, pass --lost "
-                    + damaged.memberIds().stream()
-                            .filter(id -> !id.equals(member))
-                            .map(Members::nameOf)
-                            .collect(Collectors.joining(","));
+                    + damaged.namesExcept(member);
         }
         if (otherEnd.isAfter(end)) {
             return choice + " would lose the writes after " + end + ", up to " + otherEnd

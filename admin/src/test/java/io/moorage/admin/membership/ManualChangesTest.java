@@ -161,7 +161,12 @@ class ManualChangesTest {
     @Test
     void theUserChoosesIfNoReplicaIsKnownToHaveAllWrites() {
         ClusterSnapshot cluster = withLaggingMember(damaged(90, 0), damaged(40, 40));
-        assertThat(advice(cluster).orElseThrow()).contains("no replica is known to have all writes", "--lost a,b`");
+        assertThat(advice(cluster).orElseThrow())
+                .contains(
+                        "no replica is known to have all writes",
+                        "--lost b,c` keeps the later writes of a",
+                        "--lost a,b`");
+        assertUnsafe(() -> GroupRecovery.plan(cluster, GROUP, Set.of()), "To give up its writes, add a to --lost");
         GroupRecovery plan = GroupRecovery.plan(cluster, GROUP, Set.of("a", "b"));
         assertThat(plan.survivor()).isEqualTo("c.1");
         assertThat(plan.losses()).anyMatch(loss -> loss.endsWith("of any age; to choose it, pass --lost b,c"));
@@ -181,10 +186,23 @@ class ManualChangesTest {
                 "make that replica work first");
 
         ReplicaInfo.Builder termless = damaged(90, 90);
-        termless.getClosedLogBuilder().setAwaitsTerms(true);
+        termless.getClosedLogBuilder().setAwaitsTerms(true).addAllAwaited(List.of("a.1", "b.1", "c.1"));
         ClusterSnapshot cluster = withLaggingMember(termless, damaged(40, 40));
         assertThat(advice(cluster)).isEmpty();
         assertUnsafe(() -> GroupRecovery.plan(cluster, GROUP, Set.of()), "are opening again");
+
+        // It would wait forever for a dead node that was being replaced.
+        termless.getClosedLogBuilder().addAwaited("d.1");
+        assertThat(GroupRecovery.plan(withLaggingMember(termless, damaged(40, 40)), GROUP, Set.of())
+                        .survivor())
+                .isEqualTo("a.1");
+
+        for (ReplicaInfo.Builder stopped :
+                List.of(full, full.clone().clearLastLogTerm().clearLastLogIndex())) {
+            ClusterSnapshot withDamaged = new ClusterSnapshot(
+                    List.of(node("a", stopped), node("b", damaged(91, 0)), node("c", damaged(40, 0))));
+            assertUnsafe(() -> GroupRecovery.plan(withDamaged, GROUP, Set.of("a", "c")), "a.1 is not damaged");
+        }
     }
 
     private static Optional<String> advice(ClusterSnapshot cluster) {

@@ -52,19 +52,29 @@ public record DamagedReplicas(GroupSnapshot group) {
                 .toList();
     }
 
+    /** Returns the candidate with the latest entries, if they are later than those of a member. */
+    public Optional<String> findLater(String member) {
+        Comparator<String> byEnd =
+                Comparator.comparing(id -> LogEnd.of(group.replica(id).orElseThrow()));
+        return candidates().stream().max(byEnd).filter(latest -> byEnd.compare(latest, member) > 0);
+    }
+
+    /** Returns the value of --lost that chooses a member. */
+    public String namesExcept(String member) {
+        return memberIds().stream()
+                .filter(id -> !id.equals(member))
+                .map(Members::nameOf)
+                .collect(Collectors.joining(","));
+    }
+
     /** Whether replicas that have lost only their terms can learn them now, and then complete a majority. */
     public boolean isMajorityReturning() {
         List<String> members = memberIds();
         long returning = members.stream()
-                .flatMap(id -> log(id).stream())
-                .filter(ClosedLog::getAwaitsTerms)
+                .flatMap(id -> group.replica(id).stream())
+                .filter(replica -> LogEnd.isReturning(replica, group.replicas()))
                 .count();
-        return returning > 0
-                && 2 * (returning + countVoting(members)) > members.size()
-                && members.stream()
-                        .allMatch(id -> group.replica(id)
-                                .filter(replica -> LogEnd.highestTerm(replica).isPresent())
-                                .isPresent());
+        return returning > 0 && 2 * (returning + countVoting(members)) > members.size();
     }
 
     private long countVoting(List<String> members) {
@@ -95,7 +105,12 @@ public record DamagedReplicas(GroupSnapshot group) {
         return Optional.of(damaged.size() + " of the " + members.size() + " replicas of group " + group.id()
                 + " have stopped because they are damaged"
                 + (hasLaterWrites ? ", and no replica is known to have all writes" : "")
-                + "; read the plan of `moorage recover " + group.id() + (lost.isEmpty() ? "" : " --lost " + lost)
+                + survivor.flatMap(this::findLater)
+                        .map(later -> ". You have to choose: `moorage recover " + group.id() + " --lost "
+                                + namesExcept(later) + "` keeps the later writes of " + Members.nameOf(later)
+                                + ", but may lose its damaged records. To give up those writes instead,")
+                        .orElse(";")
+                + " read the plan of `moorage recover " + group.id() + (lost.isEmpty() ? "" : " --lost " + lost)
                 + "`, and repeat it with --accept-data-loss");
     }
 }

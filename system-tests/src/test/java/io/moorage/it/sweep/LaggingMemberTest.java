@@ -37,7 +37,11 @@ class LaggingMemberTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"EMPTY_TERM, EMPTY_TERM_AND_MEMBERS, false", "NO_TERM, NO_TERM_AND_EXTENTS, true"})
+    @CsvSource({
+        "EMPTY_TERM, EMPTY_TERM_AND_MEMBERS, false",
+        "NO_TERM, NO_TERM_AND_EXTENTS, true",
+        "FLIPPED_LOG, FLIPPED_LOG, true"
+    })
     void theAdviceKeepsAllWrites(Harm first, Harm second, boolean needsRecovery) throws Exception {
         members.inflict(0, first);
         members.inflict(1, second);

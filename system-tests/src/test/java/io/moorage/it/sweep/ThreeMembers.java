@@ -48,7 +48,7 @@ final class ThreeMembers implements AutoCloseable {
     static final List<Integer> NODES = List.of(0, 1, 2);
     static final Duration LIMIT = Duration.ofSeconds(60);
 
-    private static final Pattern ADVICE = Pattern.compile("`moorage recover \\S+ --lost ([^`]+)`, and repeat it");
+    private static final Pattern ADVICE = Pattern.compile("`moorage recover \\S+(?: --lost )?([^`]*)`, and repeat it");
 
     final InProcessCluster cluster;
     private final Map<String, byte[]> acknowledged = new LinkedHashMap<>();

@@ -179,6 +179,7 @@ public final class LogInspection {
         Path quarantine = quarantinePath(group);
         if (Files.isDirectory(log)) {
             DurableFiles.deleteTree(quarantine);
+            closedLogs.saveNote(group, log);
             Files.move(log, quarantine, StandardCopyOption.ATOMIC_MOVE);
         }
         forgetEnd(logs, group);

@@ -39,7 +39,10 @@ public final class LostTerms {
     public void restore() throws IOException {
         for (UUID group : stopped.status().keySet()) {
             if (stopped.is(group, Cause.TERM_LOST)) {
-                restore(group, stopped.log(group));
+                StoppedReplicas.Log log = stopped.log(group);
+                if (log.isRead()) {
+                    restore(group, log);
+                }
             }
         }
     }

@@ -2,6 +2,7 @@ package io.moorage.node.raft.membership;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.Expiry;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.extent.Disk;
 import io.moorage.node.raft.group.LocalGroups;
@@ -22,6 +23,7 @@ import io.moorage.protocol.v1.ReplicaState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -101,14 +103,31 @@ public final class StoppedReplicas {
     /** @param possibleMembers empty unless the replica has lost its term */
     record Log(ReplicaInfo info, List<Member> possibleMembers) {
         private static final Log UNREAD = new Log(ReplicaInfo.getDefaultInstance(), List.of());
+        private static final Log UNREADABLE = unreadable(false);
+        private static final Log UNREADABLE_WITHOUT_TERM = unreadable(true);
+
+        private static Log unreadable(boolean awaitsTerms) {
+            return new Log(
+                    ReplicaInfo.newBuilder()
+                            .setClosedLog(ClosedLog.newBuilder().setAwaitsTerms(awaitsTerms))
+                            .build(),
+                    List.of());
+        }
+
+        boolean isRead() {
+            return this != UNREAD && this != UNREADABLE && this != UNREADABLE_WITHOUT_TERM;
+        }
     }
 
     private final RatisClient client;
     private final LocalGroups groups;
     private final LogInspection inspection;
     private final Map<UUID, Stopped> stopped = new ConcurrentHashMap<>();
-    private final Cache<Stopped, Log> closedLogs =
-            Caffeine.newBuilder().weakKeys().build();
+    private final Cache<Stopped, Log> closedLogs = Caffeine.newBuilder()
+            .weakKeys()
+            .expireAfter(Expiry.<Stopped, Log>creating(
+                    (replica, log) -> log.isRead() ? Duration.ofDays(365) : Duration.ofSeconds(30)))
+            .build();
 
     /** @param problems of the replicas that {@code inspection} has kept from opening */
     public StoppedReplicas(
@@ -167,7 +186,7 @@ public final class StoppedReplicas {
         return log(group).info();
     }
 
-    /** Reads the log once for each stop. Locked logs are left out, because each start would then read them twice. */
+    /** Reads the log once for each stop, and again 30 s after a failure. Locked logs are left out, because each start would then read them twice. */
     Log log(UUID group) {
         Stopped replica = stopped.get(group);
         return replica == null || replica.cause == Cause.LOCKED || areFilesInUse(group)
@@ -183,17 +202,15 @@ public final class StoppedReplicas {
             if (cause != Cause.TERM_LOST) {
                 return new Log(info.build(), List.of());
             }
-            info.getClosedLogBuilder().setAwaitsTerms(true);
-            return new Log(info.build(), logs.readPossibleMembers(group));
+            List<Member> members = logs.readPossibleMembers(group);
+            info.getClosedLogBuilder()
+                    .setAwaitsTerms(true)
+                    .addAllAwaited(
+                            members.stream().map(Member::getNodeId).distinct().toList());
+            return new Log(info.build(), members);
         } catch (IOException | RuntimeException e) {
             LOG.warn("group {}: cannot read the log of its stopped replica: {}", group, e.toString());
-            return isDamaged
-                    ? new Log(
-                            ReplicaInfo.newBuilder()
-                                    .setClosedLog(ClosedLog.getDefaultInstance())
-                                    .build(),
-                            List.of())
-                    : Log.UNREAD;
+            return cause == Cause.TERM_LOST ? Log.UNREADABLE_WITHOUT_TERM : isDamaged ? Log.UNREADABLE : Log.UNREAD;
         }
     }
 

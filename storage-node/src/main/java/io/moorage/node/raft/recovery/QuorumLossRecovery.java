@@ -93,7 +93,10 @@ public final class QuorumLossRecovery {
 
     /** Moves the files of a replica that has stopped for damage to the new group. A salvage needs a group with one member. */
     private UUID supersedeDamaged(UUID group, ClosedLog log, Collection<String> excluded) throws IOException {
-        ReplicaInfo own = ReplicaInfo.newBuilder().setClosedLog(log).build();
+        ReplicaInfo own = ReplicaInfo.newBuilder()
+                .setState(ReplicaState.REPLICA_STATE_DAMAGED)
+                .setClosedLog(log)
+                .build();
         List<RaftPeer> members =
                 log.getMembersList().stream().map(RatisClient::peer).toList();
         requireNoMajority(group, members, List.of(), own, excluded);
@@ -211,12 +214,12 @@ public final class QuorumLossRecovery {
         });
         Map<String, ReplicaInfo> reachable =
                 peers.describeReplicas(group, others.stream().map(members::get).toList());
-        // Replicas that have stopped for damage do not vote.
-        Set<String> voters = new TreeSet<>(reachable.keySet());
-        voters.removeIf(member -> reachable.get(member).hasClosedLog());
-        if (!own.hasClosedLog()) {
-            voters.add(groups.nodeId());
-        }
+        // Replicas that have stopped for damage do not vote, unless they are about to learn their lost terms.
+        Map<String, ReplicaInfo> answers = new TreeMap<>(reachable);
+        answers.put(groups.nodeId(), own);
+        Set<String> voters = new TreeSet<>(answers.keySet());
+        voters.removeIf(
+                member -> answers.get(member).hasClosedLog() && !LogEnd.isReturning(answers.get(member), answers));
         if (isMajority(current, voters) && (previous.isEmpty() || isMajority(previous, voters))) {
             throw unsafe(group, "a majority of its members can be reached, " + voters + ", and will elect a leader");
         }
@@ -225,7 +228,8 @@ public final class QuorumLossRecovery {
                 throw unsafe(group, member + " is its leader; the group works");
             }
             if (replica.getState() == ReplicaState.REPLICA_STATE_LOCKED
-                    || replica.getState() == ReplicaState.REPLICA_STATE_REWRITING) {
+                    || replica.getState() == ReplicaState.REPLICA_STATE_REWRITING
+                    || LogEnd.mustRunFirst(replica, own)) {
                 throw unsafe(
                         group, member + " may have a longer log, but " + replica.getReason() + "; wait until it runs");
             }
