@@ -31,6 +31,7 @@ is_shown() { # REASON SEVERITY RESOURCE
 }
 in_console() { call console/ >"$work/page" && grep -F "$2, $1" "$work/page"; }                                             # REASON RESOURCE
 in_status() { k get "$2" --output json | jq --exit-status --arg reason "$1" 'any(.status | .. | .reason?; . == $reason)'; } # REASON RESOURCE
+is_retried() { [ -n "$(get statefulset/main-node '{.metadata.annotations.moorage\.io/retried-at}')" ]; }
 alerts() { # REASON SEVERITY
   grep '^moorage_finding{' "$work/metrics" | jq --raw-input --null-input --arg rules "$home/charts/moorage/alerts/rules.yaml" --arg reason "$1" --arg severity "$2" '
     {rule_files: [$rules], tests: [{interval: "1m", input_series: [inputs | {series: sub(" [^ ]*$"; ""), values: "1x40"}], promql_expr_test: [{
@@ -92,6 +93,6 @@ trouble MoverUnavailable warning StorageCluster/main 201 stop_mover allow_pods i
 trouble StateUnknown warning StorageCluster/main 201 withdraw_rights start_operator in_console # STATE_UNKNOWN
 trouble OperatorSilent warning StorageCluster/main 201 stop_operator start_operator in_console # OPERATOR_SILENT
 trouble UpdateStuck warning StorageCluster/main 201 break_config restore_config in_console in_status # UPDATE_STUCK
-trouble PodsRefused critical StorageCluster/main 503 stop_majority allow_pods in_status # CLUSTER_NOT_READY
+trouble PodsRefused critical StorageCluster/main 503 stop_majority allow_pods in_status is_retried # CLUSTER_NOT_READY
 trouble NoLeader critical Volume/photos 503 stop_majority_and_operator allow_pods # NO_LEADER
 summary

@@ -1,12 +1,19 @@
 package io.moorage.operator.cluster;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.StatefulSet;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.Names;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -24,6 +31,7 @@ import org.slf4j.LoggerFactory;
 final class PodRefusals {
     private static final Logger LOG = LoggerFactory.getLogger(PodRefusals.class);
     private static final String FAILED = "FailedCreate";
+    private static final String RETRIED_AT = "moorage.io/retried-at";
 
     private PodRefusals() {}
 
@@ -57,6 +65,24 @@ final class PodRefusals {
         return missing.stream()
                 .flatMap(pod -> lastFailure(pod, events).stream())
                 .findFirst();
+    }
+
+    /**
+     * Makes Kubernetes try the pods of a StatefulSet again, at most once a minute. Its own back-off grows to 1,000 s, and would prolong an
+     * outage after its cause is gone. Any change of the StatefulSet starts an attempt at once.
+     */
+    static void retry(StatefulSet set, KubernetesClient kubernetes, Instant now) {
+        String minute = now.truncatedTo(ChronoUnit.MINUTES).toString();
+        if (minute.equals(CustomResources.annotations(set).get(RETRIED_AT))) {
+            return;
+        }
+        ObjectNode patch = JsonNodeFactory.instance.objectNode();
+        patch.withObject("/metadata/annotations").put(RETRIED_AT, minute);
+        try {
+            kubernetes.resource(set).patch(PatchContext.of(PatchType.JSON_MERGE), patch.toString());
+        } catch (KubernetesClientException e) {
+            LOG.debug("Cannot annotate StatefulSet {}", set.getMetadata().getName(), e);
+        }
     }
 
     /** Returns the message of the last attempt to create a pod, unless that has succeeded. Times have whole seconds. */

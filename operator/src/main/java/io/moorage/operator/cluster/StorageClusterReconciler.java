@@ -195,6 +195,9 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         scrubs.reportDamage(cluster, round.snapshot.nodes());
         if (!paused) {
             workloads.applyResources(round, context);
+            if (round.nodeRefusal.isPresent()) {
+                informers.get(cluster, StatefulSet.class).forEach(set -> PodRefusals.retry(set, kubernetes, now));
+            }
             reportMistakesInSpec(round);
             List<NodeReport> nodes = round.snapshot.nodes();
             if (nodes.isEmpty() || round.tls == null) {
