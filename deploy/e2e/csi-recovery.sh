@@ -106,3 +106,6 @@ k wait pods --selector app.kubernetes.io/component=api-server --for delete --tim
 in_pod last 'echo >/work/fifo'
 a delete pod last --timeout 120s >/dev/null
 wait_for 10 "the log says why the pod could end" logged "Releasing the mount of $kept"
+# The daemon would otherwise use its whole grace period to wait for the deleted cluster.
+s exec "$plugin" -- touch "/tmp/abandon/$kept"
+wait_for 60 "the unsent bytes are given up" logged "Abandoned the mount of $kept on request"

@@ -17,7 +17,12 @@ volume_has() { k get volume/photos --output json | jq --exit-status ".metadata.g
 await_volume() { wait_for "$patience" "the volume has $1" volume_has "$1"; } # JQ-CONDITION
 striped() { k get storagecluster/main --output json | jq --raw-output ".status.groups[] | select(.erasureCode) | $1"; }
 disk_kib() { for node in 0 1 2 3 4 5; do on_disk "main-node-$node" 'du -skc groups/*/extents/volumes | tail -n 1'; done | awk '{ sum += $1 } END { print sum }'; }
-all_shards() { await_volume '.erasureCoding.bytes.disks == 2'; }
+has_all_shards() { is "$(striped .readyReplicas | sort -u)" 6; }
+all_shards() {
+  wait_for "$patience" "each member has its shards" has_all_shards
+  # Nodes that share the disk of their machine would be lost together, so the status then promises less.
+  if [ -n "$machines" ] || can_fill_disks; then await_volume '.erasureCoding.bytes.disks == 2'; fi
+}
 
 need_machines 7
 step "store files as copies on six nodes"
