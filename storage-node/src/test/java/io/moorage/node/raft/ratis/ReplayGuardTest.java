@@ -3,6 +3,7 @@ package io.moorage.node.raft.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.moorage.node.raft.log.TermFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,6 +26,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
@@ -54,6 +56,12 @@ class ReplayGuardTest {
         RaftServer server;
         RatisClient client;
         volatile CompletableFuture<Void> mayApply = CompletableFuture.completedFuture(null);
+
+        @Override
+        public void initialize(RaftServer owner, RaftGroupId group, RaftStorage storage) throws IOException {
+            super.initialize(owner, group, storage);
+            TermFile.install(storage, failure -> {});
+        }
 
         @Override
         public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
