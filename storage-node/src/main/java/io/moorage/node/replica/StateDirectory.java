@@ -82,9 +82,12 @@ public final class StateDirectory {
 
     private void promoteCopy() throws IOException {
         if (Files.exists(ready)) {
-            // A crash between these two steps leaves ready/, and the next start repeats them.
-            DurableFiles.deleteTree(current);
-            DurableFiles.move(ready, current);
+            // Housekeeping must not copy the manifest into the directory meanwhile.
+            synchronized (manifest) {
+                // A crash between these two steps leaves ready/, and the next start repeats them.
+                DurableFiles.deleteTree(current);
+                DurableFiles.move(ready, current);
+            }
         }
     }
 
