@@ -57,12 +57,14 @@ wait_for "$patience" "objects are stored again" stores photos/object
 wait_for "$patience" "the volume is Ready again" holds volume/photos Ready
 
 step "two nodes start with empty term files, and need no recovery"
-uids | grep -v main-node-2 >"$work/before"
-for pod in main-node-{0,1}; do
+# A leader that stops starts an election, which would write the files again.
+uids | grep -v "^$(get volume/photos '{.status.leader}')=" >"$work/before"
+read -r -a followers < <(cut -d = -f 1 "$work/before" | xargs)
+for pod in "${followers[@]}"; do
   # shellcheck disable=SC2016 # the pod's shell expands it
   on_disk "$pod" 'files=$(find . -name raft-meta 2>/dev/null); truncate --size 0 $files'
 done
-kill_pods main-node-{0,1}
+kill_pods "${followers[@]}"
 wait_for "$patience" "both pods are new" all_new
 has_term_again() { k logs --selector app.kubernetes.io/component=storage-node --tail -1 | grep 'had lost its term'; }
 wait_for "$patience" "a replica learns its term" has_term_again
