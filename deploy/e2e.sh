@@ -16,6 +16,7 @@
 #   # Minutes: 90                time limit; 60
 #   # Scenario: no               is a part or a tool of scenarios
 set -euo pipefail
+unset CDPATH
 home=$(cd "$(dirname "$0")/.." && pwd)
 scenarios=$home/deploy/e2e reports=$home/target/e2e patience=${E2E_PATIENCE:-300}
 
@@ -31,6 +32,8 @@ for file in "$scenarios"/*.sh; do
   name=$(basename "$file" .sh)
   [ "$(header "$name" Scenario)" != no ] || continue
   grep -q '^# Needs:' "$file" || refuse "$file has neither the line '# Needs: ...' nor '# Scenario: no'; add one"
+  [[ $name =~ ^[a-z0-9-]+$ ]] || refuse "the name of $file is used for namespaces; give it only small letters, digits and hyphens"
+  [[ $(header "$name" Smoke) =~ ^(yes)?$ ]] || refuse "Smoke of $file is '$(header "$name" Smoke)'; write yes, or remove the line"
   require_number "Minutes of $file" "$(minutes "$name")"
   known+=" $name"
 done
@@ -156,11 +159,14 @@ test_case() { # NAME SECONDS
 
 # Once it is set, no further scenario begins.
 obstacle=""
-trap 'obstacle="was interrupted"' INT TERM
+trap 'obstacle="was interrupted"' HUP INT TERM
 mkdir -p "$reports"
 rm -f "$reports/junit.xml"
-table=$(printf '%-12s %-7s %7s  %s' SCENARIO RESULT SECONDS NOTE) cases="" passed=0 failed=0 skipped=0
+table=$(printf '%-12s %-7s %7s  %s' SCENARIO RESULT SECONDS NOTE) cases="" passed=0 failed=0 skipped=0 result="" previous=""
 for name in $chosen; do
+  # A scenario may be named several times, to find a rare failure.
+  if [[ $result = FAILED && $name = "$previous" && -d $reports/$name ]]; then mv "$reports/$name" "$(mktemp -d "$reports/$name.XXXX")"; fi
+  previous=$name
   rm -rf "${reports:?}/$name"
   result=skipped note=${obstacle:+not begun: $obstacle} seconds=0
   [ -n "$note" ] || note=$(reason_to_skip "$name")

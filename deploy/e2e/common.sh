@@ -75,7 +75,9 @@ finish() {
   local code=$? kept
   trap - EXIT
   set +e
-  before_finish
+  # A signal now ends only the command that runs. The runner kills a clean-up that takes too long.
+  trap : INT TERM
+  (before_finish)
   if [ "$code" != 0 ] && [ -z "$skipped_because" ]; then
     diagnose >&2
     for kept in "$system" "$namespace" $apps; do keep_evidence "$kept"; done
@@ -89,7 +91,7 @@ finish() {
       kubectl delete namespace "$apps" --timeout 90s
       kubectl delete persistentvolume --selector "e2e=$id" --wait=false
     fi
-    delete_more
+    (delete_more)
     helm uninstall "$release" --namespace "$system"
     kubectl delete namespace "$namespace" "$system" --wait=false
     kubectl delete clusterrolebinding "$id"

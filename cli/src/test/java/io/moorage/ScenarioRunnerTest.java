@@ -79,6 +79,10 @@ class ScenarioRunnerTest {
         assertThat(run("--smoke", "long").status()).isEqualTo(64);
         scenario("unmarked", "", "true");
         assertThat(run("--list").output()).contains("unmarked.sh has neither");
+        scenario("typo", "# Needs:\n# Smoke: true", "true");
+        assertThat(run("--list").output()).contains("is 'true'; write yes");
+        scenario("a copy", "# Needs:", "true");
+        assertThat(run("--list").output()).contains("only small letters");
     }
 
     @Test
@@ -125,6 +129,15 @@ class ScenarioRunnerTest {
         assertThat(result.status()).isEqualTo(1);
         assertThat(result.output()).contains("exceeded its time limit of 2 s").doesNotContain("all steps passed");
         assertThat(calls()).containsSubsequence("logs pod/main-node-0", "delete namespace a-");
+    }
+
+    @Test
+    void neitherASignalNorAFailedHookEndsTheCleanUp() throws Exception {
+        scenario("a", "# Needs:", WITH_COMMON + "before_finish() { kill $$; }; delete_more() { die hook; }; die cause");
+
+        assertThat(run().status()).isEqualTo(1);
+        assertThat(report("//failure/@message")).isEqualTo("cause");
+        assertThat(calls()).contains("delete namespace a-");
     }
 
     @Test
