@@ -1252,10 +1252,11 @@ components:
       type: object
       description: The headers and tags that S3 stores with an object
       properties:
-        headers: {type: object, description: 'cache-control, content-disposition, content-encoding, content-language, expires and x-amz-website-redirect-location', additionalProperties: {type: string}}
+        headers: {type: object, description: 'cache-control, content-disposition, content-encoding, content-language, expires and x-amz-website-redirect-location. A write may add a content-type that is not ASCII', additionalProperties: {type: string}}
         latin1: {type: array, description: The headers that S3 returns in Latin-1 instead of UTF-8, items: {type: string}}
         tags: {type: object, additionalProperties: {type: string}}
         incomplete: {type: boolean, description: 'Only in answers: the object has headers or tags that the caller may not read'}
+        encrypted: {type: boolean, description: 'Only in answers: S3 has encrypted the object'}
     Ownership:
       x-record: PosixOwner
       type: object

@@ -48,6 +48,7 @@ import io.moorage.api.kv.LogApi;
 import io.moorage.api.kv.RaftApi;
 import io.moorage.api.kv.Watchers;
 import io.moorage.api.rest.RestFrontEnd.Route;
+import io.moorage.api.s3.object.CarriedFields;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.RoutePermission;
 import io.moorage.api.users.Users;
@@ -168,8 +169,8 @@ final class RestRoutes {
     }
 
     private static List<Route> files(AuthorizedVolumes volumes, ChecksApi checks, Predicate<String> storesOwners) {
-        FileReads reads = new FileReads(volumes);
-        FileWrites writes = new FileWrites(volumes, storesOwners);
+        FileReads reads = new FileReads(volumes, new CarriedFields());
+        FileWrites writes = new FileWrites(volumes, new CarriedFields(), storesOwners);
         return List.of(
                 get("/storage/volumes/{volume}/files", READS_ENTRIES, reads::get)
                         .prompt(),

@@ -117,9 +117,22 @@ class SyncedFilesProperties {
             }
             assertThat(member.expect(0, "sync", "--dry-run", source, target)).contains("found 0 changes");
         }
+        RemotePath typed = RemotePath.parse(source + "typed");
+        typed.files(admin.api)
+                .put(
+                        typed.key(),
+                        io.moorage.sdk.http.RequestBody.NONE,
+                        WriteOptions.NONE.withS3(
+                                new S3Fields(Map.of("content-type", "text/plain; name=\u6f22"), List.of(), Map.of())));
         RemotePath published = RemotePath.parse(target + "bare");
         admin.write(source + "bare", "");
         member.expect(0, "sync", source, target);
+        assertThat(published
+                        .files(admin.api)
+                        .find(RemotePath.parse(target + "typed").key())
+                        .orElseThrow()
+                        .contentType())
+                .isEqualTo("text/plain; name=\u6f22");
         if (source.startsWith("plain:")) {
             String type = published
                     .files(admin.api)
@@ -246,10 +259,10 @@ class SyncedFilesProperties {
 
     private void refusesWhatS3Refuses() {
         for (S3Fields odd : List.of(
-                new S3Fields(Map.of("x-amz-acl", "public-read"), List.of(), Map.of(), false),
-                new S3Fields(Map.of("expires", "0\r\nSet-Cookie: a"), List.of(), Map.of(), false),
-                new S3Fields(Map.of(), List.of("other"), Map.of(), false),
-                new S3Fields(Map.of(), List.of(), Map.of("a", "b".repeat(257)), false))) {
+                new S3Fields(Map.of("x-amz-acl", "public-read"), List.of(), Map.of()),
+                new S3Fields(Map.of("expires", "0\r\nSet-Cookie: a"), List.of(), Map.of()),
+                new S3Fields(Map.of(), List.of("other"), Map.of()),
+                new S3Fields(Map.of(), List.of(), Map.of("a", "b".repeat(257))))) {
             assertThatThrownBy(() -> admin.api
                             .files("plain")
                             .put("odd", io.moorage.sdk.http.RequestBody.NONE, WriteOptions.NONE.withS3(odd)))
@@ -275,7 +288,7 @@ class SyncedFilesProperties {
                         .find("team/drop/small")
                         .orElseThrow()
                         .s3())
-                .isEqualTo(new S3Fields(Map.of(), List.of(), Map.of(), true));
+                .isEqualTo(new S3Fields(Map.of(), List.of(), Map.of(), true, false));
         for (String hidden :
                 List.of("plain:team/tagged", "plain@before:team/tagged", "plain:.snapshot/before/team/tagged")) {
             assertThat(member.expect(0, "cp", "-f", hidden, "tree:team/untagged"))

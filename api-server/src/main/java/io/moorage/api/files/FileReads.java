@@ -9,7 +9,6 @@ import io.moorage.api.http.ByteRange;
 import io.moorage.api.http.EntryPath;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.http.HttpExchange;
-import io.moorage.api.s3.object.CarriedFields;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.EntryReader;
 import io.moorage.client.VolumeStore.UnreadableEntries;
@@ -37,9 +36,11 @@ public final class FileReads {
     private static final Pattern ACTIVE = Pattern.compile("html|xml|script", Pattern.CASE_INSENSITIVE);
 
     private final AuthorizedVolumes volumes;
+    private final ObjectFields objects;
 
-    public FileReads(AuthorizedVolumes volumes) {
+    public FileReads(AuthorizedVolumes volumes, ObjectFields objects) {
         this.volumes = volumes;
+        this.objects = objects;
     }
 
     public void get(HttpExchange exchange) throws IOException {
@@ -200,7 +201,7 @@ public final class FileReads {
                                 .map(entry -> EntryJson.of(
                                         entry,
                                         listed.contents().get(entry.getKey()),
-                                        CarriedFields.shown(
+                                        objects.shown(
                                                 entry,
                                                 exchange.authorizer(),
                                                 path.volume(),

@@ -9,7 +9,6 @@ import io.moorage.api.history.StateSelector;
 import io.moorage.api.history.StateSelector.SelectedKey;
 import io.moorage.api.http.EntryPath;
 import io.moorage.api.http.HttpExchange;
-import io.moorage.api.s3.object.CarriedFields;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.volumes.AuthorizedVolumes;
@@ -47,12 +46,14 @@ public final class FileWrites {
     private static final int MAX_NAME_BYTES = 1024;
 
     private final AuthorizedVolumes volumes;
+    private final ObjectFields objects;
     private final Predicate<String> storesOwners;
 
     /** @param storesOwners tests the name of a volume that exists */
-    public FileWrites(AuthorizedVolumes volumes, Predicate<String> storesOwners) {
+    public FileWrites(AuthorizedVolumes volumes, ObjectFields objects, Predicate<String> storesOwners) {
         this.storesOwners = storesOwners;
         this.volumes = volumes;
+        this.objects = objects;
     }
 
     public void put(HttpExchange exchange) throws IOException {
@@ -64,7 +65,7 @@ public final class FileWrites {
             throw Problem.invalid("the path names no file; put its key after /files/");
         }
         checkName("the path", path.key());
-        List<MetadataItem> attributes = CarriedFields.attributes(exchange);
+        List<MetadataItem> attributes = objects.attributes(exchange);
         if (path.key().endsWith("/")) {
             Digests.ofUpload(context).verify();
             PutOptions options =
@@ -78,12 +79,7 @@ public final class FileWrites {
         PutOptions options = withOwnership(
                 exchange,
                 path,
-                new PutOptions(
-                                path.key(),
-                                exchange.header("Content-Type"),
-                                metadata(context),
-                                condition,
-                                digests::verify)
+                new PutOptions(path.key(), objects.contentType(exchange), metadata(context), condition, digests::verify)
                         .withAttributes(attributes));
         volumes.chargeUpload(exchange, path.volume(), path.key());
         answer(
@@ -255,7 +251,7 @@ public final class FileWrites {
         }
     }
 
-    private static void answer(HttpExchange exchange, EntryPath path, EntryChange change) throws IOException {
+    private void answer(HttpExchange exchange, EntryPath path, EntryChange change) throws IOException {
         Context context = exchange.context();
         context.header("ETag", EntryJson.etag(change.getEntry()));
         context.header("Location", "/storage/volumes/" + path.volume() + "/files/" + EntryPath.encode(path.key()));
@@ -264,7 +260,7 @@ public final class FileWrites {
                 EntryJson.of(
                         change.getEntry(),
                         null,
-                        CarriedFields.shown(change.getEntry(), exchange.authorizer(), path.volume(), path.key())));
+                        objects.shown(change.getEntry(), exchange.authorizer(), path.volume(), path.key())));
     }
 
     private static List<MetadataItem> metadata(Context context) {

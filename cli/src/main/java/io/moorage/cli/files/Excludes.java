@@ -235,7 +235,9 @@ public final class Excludes {
         return switch (token.charAt(0)) {
             case '*' -> ".*";
             case '[' ->
-                "(?!/)[" + token.substring(1).replaceAll("[\\[&\\\\]", "\\\\$0").replaceFirst("^!", "^");
+                // A name such as "[private]" is also meant as it is written.
+                "(?:" + Pattern.quote(token) + "|(?!/)["
+                        + token.substring(1).replaceAll("[\\[&\\\\]", "\\\\$0").replaceFirst("^!", "^") + ")";
             case '\\' -> Pattern.quote(token.substring(1));
             default -> Pattern.quote(token);
         };

@@ -65,19 +65,18 @@ record ItemComparison(SyncSide source, SyncSide target, TransferRun.Choices choi
 
     /**
      * Tags and headers that only the target has are no difference, because they may have been set there on purpose. But if the source was
-     * written after the target, it may have dropped a header. Tags that the user may not read are not compared.
+     * written after the target, it may have dropped a header.
      */
     private static boolean hasS3Fields(TreeItem from, TreeItem to) {
-        S3Fields wanted = Objects.requireNonNullElse(from.info().s3(), S3Fields.NONE);
-        S3Fields present = Objects.requireNonNullElse(to.info().s3(), S3Fields.NONE);
+        S3Fields wanted = RemoteCopy.fieldsOf(from.info());
+        S3Fields present = RemoteCopy.fieldsOf(to.info());
         boolean isSourceNewer = from.changedAt() != null
                 && to.changedAt() != null
                 && from.changedAt().isAfter(to.changedAt());
         return present.headers().entrySet().containsAll(wanted.headers().entrySet())
                 && !(isSourceNewer
                         && present.headers().size() > wanted.headers().size())
-                && (present.incomplete()
-                        || present.tags().entrySet().containsAll(wanted.tags().entrySet()));
+                && RemoteCopy.hasTags(present, wanted);
     }
 
     private static boolean hasTime(TreeItem from, TreeItem to) {

@@ -1,5 +1,6 @@
 package io.moorage.cli.files;
 
+import com.google.common.base.CharMatcher;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.protocol.PosixMetadata;
@@ -12,12 +13,16 @@ import java.io.InputStream;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /** Copies single entries into a volume. The bytes from another volume pass through this process. Thread-safe. */
 @NullMarked
 public final class RemoteCopy {
     private static final String FIELDS = "S3 headers or tags";
+
+    /** The server accepts 16 KiB, including the path and the credentials. */
+    private static final int MAX_HEADER_BYTES = 12 << 10;
 
     private final TransferRun run;
     private final VolumeSide volume;
@@ -34,15 +39,8 @@ public final class RemoteCopy {
             source.files(run.api()).copy(source.key(), target.key(), replaces);
         } else {
             WriteOptions options = describe(source, file, replaces ? WriteOptions.NONE : WriteOptions.ifAbsent());
-            S3Fields fields = readableFields(run, source, file);
-            boolean hasFields = !fields.equals(S3Fields.NONE);
-            FileInfo stored = target.files(run.api())
-                    .put(target.key(), body(source, file), hasFields ? options.withS3(fields) : options);
-            if (hasFields && stored.s3() == null) {
-                run.transfers()
-                        .addNotCarried(
-                                FIELDS, LocalOwners.FORMER_RELEASE, "run `sync` after the update", source.toString());
-            }
+            FileInfo stored = target.files(run.api()).put(target.key(), body(source, file), withFields(options, file));
+            reportMissingFields(run, source, file, stored);
         }
         if (!file.isDirectory()) {
             run.progress().moved(file.size());
@@ -51,15 +49,58 @@ public final class RemoteCopy {
         }
     }
 
-    /** Returns the headers and tags that a copy gets, and reports if the source has more. */
-    static S3Fields readableFields(TransferRun run, RemotePath source, FileInfo file) {
-        S3Fields fields = Objects.requireNonNullElse(file.s3(), S3Fields.NONE);
-        if (fields.incomplete()) {
-            run.transfers()
-                    .addNotCarried(
-                            FIELDS, "you may not read all of them", "ask for s3:GetObjectTagging", source.toString());
+    static S3Fields fieldsOf(FileInfo file) {
+        return Objects.requireNonNullElse(file.s3(), S3Fields.NONE);
+    }
+
+    /** Whether a copy has all of these tags. Tags that the user may not read are not compared. */
+    static boolean hasTags(S3Fields copy, S3Fields original) {
+        return copy.incomplete()
+                || copy.tags().entrySet().containsAll(original.tags().entrySet());
+    }
+
+    /** Reports the headers, the tags and the encryption that a copy lacks. */
+    static void reportMissingFields(TransferRun run, RemotePath source, FileInfo file, FileInfo copy) {
+        S3Fields wanted = fieldsOf(file);
+        S3Fields present = fieldsOf(copy);
+        Transfers transfers = run.transfers();
+        if (wanted.incomplete()) {
+            transfers.addNotCarried(
+                    FIELDS, "you may not read all of them", "ask for s3:GetObjectTagging", source.toString());
+        } else if (!hasTags(present, wanted)
+                || (copy.s3() == null && !wanted.headers().isEmpty())) {
+            transfers.addNotCarried(
+                    FIELDS,
+                    "they are too long, or " + LocalOwners.FORMER_RELEASE,
+                    "copy these files with an S3 client",
+                    source.toString());
         }
-        return new S3Fields(fields.headers(), fields.latin1(), fields.tags(), false);
+        if (wanted.encrypted() && !present.encrypted() && file.size() > 0) {
+            transfers.addNotCarried(
+                    "S3 encryption settings",
+                    "the copies are plain text unless their volume is encrypted",
+                    "give the target a default encryption, delete them, and copy again",
+                    source.toString());
+        }
+    }
+
+    private static WriteOptions withFields(WriteOptions options, FileInfo file) {
+        S3Fields wanted = fieldsOf(file);
+        Map<String, String> headers = new TreeMap<>(wanted.headers());
+        WriteOptions typed = options;
+        String type = file.contentType();
+        if (type != null && CharMatcher.inRange(' ', '~').matchesAllOf(type)) {
+            typed = options.withContentType(type);
+        } else if (type != null) {
+            headers.put("content-type", type);
+        }
+        if (headers.isEmpty() && wanted.tags().isEmpty()) {
+            return typed;
+        }
+        WriteOptions all = typed.withS3(new S3Fields(headers, wanted.latin1(), wanted.tags()));
+        return all.headers().toString().length() <= MAX_HEADER_BYTES
+                ? all
+                : typed.withS3(new S3Fields(headers, wanted.latin1(), Map.of()));
     }
 
     private WriteOptions describe(RemotePath source, FileInfo file, WriteOptions condition) {
@@ -71,9 +112,6 @@ public final class RemoteCopy {
         WriteOptions options = condition.withMetadata(entry.metadata());
         if (entry.isLink()) {
             options = options.withMetadata(Map.of(PosixMetadata.SYMLINK, "true"));
-        }
-        if (file.contentType() != null) {
-            options = options.withContentType(file.contentType());
         }
         if (run.choices().verifies() && !file.isDirectory() && entry.sha256().isPresent()) {
             options = options.withSha256(entry.sha256().get());

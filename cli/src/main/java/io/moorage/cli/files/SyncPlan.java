@@ -242,8 +242,8 @@ final class SyncPlan {
         }
         Lack lack = to == null ? Lack.ALL : comparison.compare(from, to);
         if (source() instanceof VolumeSide volume && target() instanceof VolumeSide other) {
-            if (lack == Lack.NOTHING) {
-                RemoteCopy.readableFields(run, volume.resolve(from.path()), from.info());
+            if (to != null && lack == Lack.NOTHING) {
+                RemoteCopy.reportMissingFields(run, volume.resolve(from.path()), from.info(), to.info());
             } else if (volume.wouldShareLostBytes(from, other, to != null)) {
                 run.transfers()
                         .addFailure(

@@ -49,6 +49,7 @@ class SyncPartsTest {
                 "{a,b{c/,[,}]}} b} bc",
                 "{**/a,b} a ca",
                 "*.{c,h} a.h a.o",
+                "x[1] x[1] x2",
                 "[!a-c]? dx ax",
                 "\\[a+ [a+ [aa"
             })

@@ -47,6 +47,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -254,6 +255,26 @@ class TreeTransfersTest {
         assertThat(Files.getAttribute(token, "unix:mode")).isEqualTo(FileModes.REGULAR | 0600);
         assertThat(Files.getPosixFilePermissions(local.resolve("new")))
                 .isEqualTo(Files.getPosixFilePermissions(Files.createFile(local.resolve("usual"))));
+    }
+
+    @Test
+    void aCopySaysThatItLacksEncryptionOrOverlongTags() throws Exception {
+        S3Fixture.volume("tree-sealed");
+        S3Fixture.volume("tree-open");
+        try (S3Client s3 = S3Clients.of(TestUsers.ADMIN, S3Fixture.endpoint()).build()) {
+            s3.putObject(
+                    put -> put.bucket("tree-sealed").key("a").serverSideEncryption("AES256"),
+                    RequestBody.fromString("secret"));
+            List<Tag> tags = IntStream.range(0, 10)
+                    .mapToObj(i -> Tag.builder()
+                            .key("k" + i)
+                            .value("\u6f22".repeat(170))
+                            .build())
+                    .toList();
+            s3.putObjectTagging(put -> put.bucket("tree-sealed").key("a").tagging(set -> set.tagSet(tags)));
+        }
+        assertThat(moorage(0, "sync", "tree-sealed:", "tree-open:"))
+                .contains("encryption settings were not carried", "they are too long");
     }
 
     @Test

@@ -1,7 +1,9 @@
 package io.moorage.api.s3.object;
 
+import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import io.moorage.api.errors.Problem;
+import io.moorage.api.files.ObjectFields;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.s3.bucket.Tags;
 import io.moorage.api.s3.http.Headers;
@@ -10,6 +12,7 @@ import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.users.Users.AccessGrant.Access;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.config.Documents;
 import io.moorage.protocol.v1.Entry;
@@ -32,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * own rules decide which values are valid, and who may read them.
  */
 @NullMarked
-public final class CarriedFields {
+public final class CarriedFields implements ObjectFields {
     private static final String HEADER = "X-Moorage-S3";
     private static final Permission READ_TAGS = new Permission("s3:GetObjectTagging", Access.READ_ONLY);
 
@@ -45,25 +48,19 @@ public final class CarriedFields {
         ATTRIBUTES.put("x-amz-website-redirect-location", StoredObject.REDIRECT);
     }
 
-    private CarriedFields() {}
-
-    /**
-     * Returns the fields of an entry that the sender may read; null if the entry has none.
-     *
-     * @param key as policies name it, which is without the path of a snapshot
-     */
-    public static @Nullable S3Fields shown(Entry entry, Authorizer authorizer, String volume, String key) {
+    @Override
+    public @Nullable S3Fields shown(Entry entry, Authorizer authorizer, String volume, String key) {
         S3Fields all = entry.getAttributesCount() == 0 ? S3Fields.NONE : of(new StoredObject(entry));
         if (all.equals(S3Fields.NONE)) {
             return null;
         }
         Scope scope = Scope.object(volume, key, () -> Optional.of(entry));
         if (!authorizer.allows(Permission.READ, scope)) {
-            return new S3Fields(Map.of(), List.of(), Map.of(), true);
+            return new S3Fields(Map.of(), List.of(), Map.of(), true, all.encrypted());
         }
         return all.tags().isEmpty() || authorizer.allows(READ_TAGS, scope)
                 ? all
-                : new S3Fields(all.headers(), all.latin1(), Map.of(), true);
+                : new S3Fields(all.headers(), all.latin1(), Map.of(), true, all.encrypted());
     }
 
     private static S3Fields of(StoredObject object) {
@@ -73,14 +70,26 @@ public final class CarriedFields {
         List<String> latin1 = object.attribute(StoredObject.LATIN1)
                 .map(Splitter.on(',')::splitToList)
                 .orElse(List.of());
-        return new S3Fields(headers, latin1, object.tags().tags(), false);
+        return new S3Fields(
+                headers,
+                latin1,
+                object.tags().tags(),
+                false,
+                object.attribute(EntryEncryption.ATTRIBUTE).isPresent());
     }
 
-    /** Returns the attributes that a PUT asks to store. Throws a {@link Problem} if S3 would refuse them. */
-    public static List<MetadataItem> attributes(HttpExchange exchange) {
+    @Override
+    public List<MetadataItem> attributes(HttpExchange exchange) {
         return asHeaders(exchange)
                 .map(headers -> NewObject.of(headers).attributesWithTags())
                 .orElse(List.of());
+    }
+
+    @Override
+    public String contentType(HttpExchange exchange) {
+        return asHeaders(exchange)
+                .flatMap(headers -> headers.first("Content-Type"))
+                .orElseGet(() -> exchange.header("Content-Type"));
     }
 
     /** Returns the headers of the PutObject that would store the same fields as this request; empty if it stores none. */
@@ -90,6 +99,9 @@ public final class CarriedFields {
             return Optional.empty();
         }
         try {
+            if (!CharMatcher.ascii().matchesAllOf(value)) {
+                throw new IllegalArgumentException("it has characters that are not ASCII");
+            }
             return Optional.of(asHeaders(Documents.readJson(
                     PercentCoding.decode(value).getBytes(StandardCharsets.UTF_8), S3Fields.class, "it")));
         } catch (IOException | IllegalArgumentException | S3Exception e) {
@@ -99,20 +111,23 @@ public final class CarriedFields {
     }
 
     private static Headers asHeaders(@Nullable S3Fields fields) {
-        if (fields == null || fields.incomplete()) {
-            throw new IllegalArgumentException("it must be an object, and 'incomplete' cannot be stored");
+        if (fields == null || fields.incomplete() || fields.encrypted()) {
+            throw new IllegalArgumentException(
+                    "it must be an object, and 'incomplete' and 'encrypted' cannot be stored");
         }
         Map<String, String> headers = withValues("headers", fields.headers());
         headers.forEach((name, text) -> {
-            if (!ATTRIBUTES.containsKey(name)) {
+            if (!isStored(name)) {
                 throw new IllegalArgumentException("the header '" + name + "' is none of " + ATTRIBUTES.keySet());
             }
             Headers.checkField(name, text);
         });
         List<String> latin1 = Objects.requireNonNullElse(fields.latin1(), List.of());
         for (String name : latin1) {
-            if (name == null || !(ATTRIBUTES.containsKey(name) || name.equals("content-type"))) {
-                throw new IllegalArgumentException("latin1 has '" + name + "', which is no stored header");
+            if (name == null
+                    || !isStored(name)
+                    || !StandardCharsets.ISO_8859_1.newEncoder().canEncode(headers.getOrDefault(name, ""))) {
+                throw new IllegalArgumentException("latin1 has '" + name + "', which is no stored header in Latin-1");
             }
         }
         Tags tags = new Tags(withValues("tags", fields.tags()));
@@ -121,6 +136,10 @@ public final class CarriedFields {
             headers.put("x-amz-tagging", Tags.parseHeader(tags.toHeader()).toHeader());
         }
         return Headers.of().with(headers).withLatin1(Set.copyOf(latin1));
+    }
+
+    private static boolean isStored(String header) {
+        return ATTRIBUTES.containsKey(header) || header.equals("content-type");
     }
 
     private static Map<String, String> withValues(String field, @Nullable Map<String, String> given) {
