@@ -44,6 +44,7 @@ class BenchIndexTest {
                 .matcher(text)
                 .results()
                 .map(match -> match.group(1))
+                .distinct()
                 .toList();
     }
 }
