@@ -376,7 +376,7 @@ class FileCommandsTest {
         CommandPlaces.Said said = places.run(List.of("cp", "-r", "commands-race:e", at("W/n")), rival);
         assertThat(said.exitCode()).as(said.text()).isEqualTo(4);
         assertThat(state()).containsEntry("W/n/a", "4");
-        assertThat(expect(2, "mv V/f W/f")).contains("Content-Encoding");
+        assertThat(expect(2, "mv V/f W/f")).contains("lacks earlier versions");
     }
 
     @Test
