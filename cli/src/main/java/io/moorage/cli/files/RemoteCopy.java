@@ -79,7 +79,7 @@ public final class RemoteCopy {
             transfers.addNotCarried(
                     "S3 encryption settings",
                     "the copies are plain text unless their volume is encrypted",
-                    "give the target a default encryption, delete them, and copy again",
+                    "give the target a default encryption, delete the copies, and copy again",
                     source.toString());
         }
     }
