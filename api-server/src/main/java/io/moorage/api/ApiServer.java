@@ -151,7 +151,7 @@ public final class ApiServer implements AutoCloseable {
                 settings::rateLimits,
                 registry);
         AtomicBoolean accessLog = new AtomicBoolean(config.log().access());
-        AuditLog audit = new AuditLog(config.audit(), settings::mayBeEncrypted);
+        AuditLog audit = new AuditLog(config.audit(), settings::mayBeEncrypted, id -> users.find(id).map(key -> key.user().name()).orElse(""));
         SSLContext tls = config.server().tlsDirectory() == null ? null : tlsForClients(config, resources);
         s3 = new S3Server(
                 config,

@@ -12,6 +12,7 @@ import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.cluster.ResourceAccess;
 import io.moorage.api.config.ApiConfig;
+import io.moorage.api.http.AuditLog;
 import io.moorage.api.security.token.TokenVerifier;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessKey;
@@ -132,6 +133,36 @@ class ApiServerTest {
                 assertThat(client.getInputStream().readNBytes(2 << 20)).startsWith("HTTP/1.1 200".getBytes(UTF_8));
             }
             awaitIncomplete(status);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"ERROR_CODE_UNAVAILABLE, unknown", "ERROR_CODE_QUOTA_EXCEEDED, failed", "ERROR_CODE_LOCKED, refused"})
+    void failedChangeIsAuditedWithWhatIsKnownOfItsEffect(ErrorCode code, String outcome) throws Exception {
+        Kv kv = fake(Kv.class, (proxy, method, arguments) -> {
+            throw new MoorageException(code, "the cluster's answer");
+        });
+        try (ApiServer server = start(volume -> null, volume -> kv);
+                Socket client = new Socket("127.0.0.1", port)) {
+            client.getOutputStream()
+                    .write(("DELETE /kv/v/k HTTP/1.1\r\nHost: localhost\r\nAuthorization: " + LOGIN + "\r\n\r\n").getBytes(UTF_8));
+            await().atMost(Duration.ofMinutes(1)).until(() -> !audited.list.isEmpty());
+        }
+        assertThat(audited.list).singleElement().extracting(ILoggingEvent::getMessage).asString().contains("\"resource\":\"v:k\"", "\"outcome\":\"" + outcome);
+    }
+
+    @Test
+    void levelOfTheOtherLogsDoesNotSilenceTheAuditLog(@TempDir Path logs) throws Exception {
+        auditLog.setLevel(null);
+        Path file = logs.resolve("audit.log");
+        AuditLog.configure(new ApiConfig.Audit(file.toString(), false));
+        try {
+            assertThat(((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).isInfoEnabled()).isFalse();
+            auditLog.info("é");
+            assertThat(file).content(UTF_8).contains("é");
+        } finally {
+            auditLog.detachAndStopAllAppenders();
+            auditLog.setAdditive(true);
         }
     }
 

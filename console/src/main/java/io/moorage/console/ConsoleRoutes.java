@@ -53,7 +53,12 @@ public final class ConsoleRoutes {
     }
 
     /** A line of the table. The body of a request is a form, unless the handler streams it. */
-    public record ConsoleRoute(String method, String name, Guard guard, boolean streamsBody, PageHandler handler) {}
+    public record ConsoleRoute(String method, String name, Guard guard, boolean streamsBody, PageHandler handler) {
+        /** Whether a POST changes nothing, so that its success leaves no audit line. */
+        boolean isRoutine() {
+            return name.equals("sign-in-at-issuer") || name.equals("selection-download");
+        }
+    }
 
     /** The callback of an issuer that does not name itself in its answers. */
     private static final Pattern OWN_CALLBACK = Pattern.compile("callback-[0-9a-f]{16}");
@@ -170,6 +175,9 @@ public final class ConsoleRoutes {
     private void showNext(Visit visit, Outcome outcome) throws IOException {
         String[] url = outcome.next().split("\\?", 2);
         visit.setOutcome(outcome);
+        if (!outcome.isDone()) {
+            visit.exchange().audit().setUndone();
+        }
         visit.setFields(new FormFields(url.length == 2 ? url[1] : ""));
         visit.exchange()
                 .context()

@@ -6,6 +6,7 @@ import io.moorage.api.http.BrowserGuard;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.rest.RestFrontEnd.Route;
 import io.moorage.api.security.Authorizer;
+import io.moorage.api.security.SignIn;
 import io.moorage.client.MoorageException;
 import io.moorage.console.ConsoleRoutes.ConsoleRoute;
 import io.moorage.console.ConsoleRoutes.Guard;
@@ -21,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 
 /** Takes a request to its handler: checks its origin, its login and its CSRF token, and shows errors as pages. Thread-safe. */
@@ -76,7 +78,12 @@ public final class Dispatcher implements ConsoleHost.Pages {
         HttpServletRequest request = exchange.context().req();
         ConsoleRoute route = routes.find(request.getMethod(), name);
         exchange.setOperation(ROOT + route.name());
+        if (route.isRoutine()) {
+            exchange.setRoutine();
+        }
+        nameResource(exchange, route, exchange::query);
         if (!BrowserGuard.isSameOrigin(request)) {
+            exchange.audit().setRefused(logins.login(visit).map(Logins.Login::origin).orElse(SignIn.NONE), BrowserGuard.OTHER_ORIGIN);
             throw new Problem(403, "forbidden", "a web page of another origin may not change anything here");
         }
         boolean isGet = route.method().equals("GET");
@@ -93,10 +100,24 @@ public final class Dispatcher implements ConsoleHost.Pages {
                     route.guard() == Guard.OPEN ? MAX_SIGN_IN_BYTES : MAX_FORM_BYTES,
                     body -> visit.setFields(new FormFields(query, new String(body, StandardCharsets.UTF_8))));
         }
+        nameResource(exchange, route, visit::param);
         if (route.guard() == Guard.LOGIN && !isGet) {
             checkCsrfToken(visit);
         }
         route.handler().handle(visit);
+    }
+
+    /** Tells the audit log what a request is about, in case that it ends before it has called an API. */
+    private static void nameResource(HttpExchange exchange, ConsoleRoute route, UnaryOperator<String> fields) {
+        if (route.guard() == Guard.OPEN) {
+            return;
+        }
+        String user = fields.apply(route.name().equals("user-create") ? "name" : "user");
+        if (!route.name().startsWith("user")) {
+            exchange.audit().setAddress(fields.apply(route.name().equals("volume-create") ? "name" : "volume"), fields.apply("path"));
+        } else if (!user.isEmpty()) {
+            exchange.audit().setUser(user);
+        }
     }
 
     /** A form that starts a download is sent by the browser itself, which cannot add a header. */
@@ -112,6 +133,7 @@ public final class Dispatcher implements ConsoleHost.Pages {
                     .header(
                             "X-Moorage-User",
                             PercentCoding.encode(visit.principal().personId()));
+            visit.exchange().audit().setRefused("the CSRF token is not that of the login");
             throw new Problem(
                     403, "forbidden", "this page belongs to another login; copy what you typed, and reload the page");
         }
@@ -131,6 +153,7 @@ public final class Dispatcher implements ConsoleHost.Pages {
             // An error page would become the end of a download.
             throw problem;
         }
+        exchange.audit().setFailure(problem);
         if (visit.isByScript()) {
             problem.write(exchange.context(), exchange.requestId());
             // It would make the browser ask for a password by itself.

@@ -69,7 +69,9 @@ public final class NodesApi {
     /** Sets all fields. */
     public void replace(HttpExchange exchange) throws IOException {
         String maintenance = exchange.body(NodeStatus.Changes.class).maintenance();
-        maintain(exchange, maintenance == null ? "none" : maintenance);
+        String wanted = maintenance == null ? "none" : maintenance;
+        exchange.audit().setRequested(new NodeStatus.Changes(wanted));
+        maintain(exchange, wanted);
     }
 
     private void maintain(HttpExchange exchange, String maintenance) throws IOException {

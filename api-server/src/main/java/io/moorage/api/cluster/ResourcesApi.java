@@ -43,7 +43,11 @@ public final class ResourcesApi {
         if (target.isObject() && !target.equals(resources.volume(name).spec().path("replicateTo"))) {
             exchange.authorizer().checkReadsAll(name, "");
         }
+        JsonNode former = resources.volume(name).spec();
+        exchange.audit().setChanges(former, body.spec());
         resources.replaceSpec(name, body.generation(), body.spec());
+        // Kubernetes has added the defaults.
+        exchange.audit().setChanges(former, resources.volume(name).spec());
         show(exchange);
     }
 

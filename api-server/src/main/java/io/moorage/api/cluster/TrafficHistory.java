@@ -47,8 +47,8 @@ import org.slf4j.LoggerFactory;
  * space of the disks does not tell that growth: other programs may write there, and logs and compactions come and go.
  *
  * <p>Each server keeps its own minutes in memory. After a minute with traffic it writes them to a record of the volume {@code system}, where
- * the other servers find them, also after it has stopped. So an idle cluster writes nothing, and the records are read only for
- * {@link #overview}. Thread-safe.
+ * the other servers find them, also after it has stopped. A record has about 10 KiB. Without it the hour would be lost at each restart, and
+ * servers do not know each other. An idle cluster writes nothing, and the records are read only for {@link #overview}. Thread-safe.
  */
 @NullMarked
 public final class TrafficHistory implements AutoCloseable {

@@ -50,6 +50,7 @@ public final class UsersApi {
         if (body.name() == null || body.name().isEmpty()) {
             throw Problem.invalid("field 'name' is missing");
         }
+        exchange.audit().setUser(body.name());
         List<AccessGrant> grants = body.grants() == null
                 ? List.of()
                 : body.grants().stream().map(UsersApi::grant).toList();
@@ -70,7 +71,7 @@ public final class UsersApi {
     }
 
     private static void answerWithSecret(HttpExchange exchange, int status, AccessKey key) throws IOException {
-
+        exchange.audit().setIssued("access key " + key.id(), null);
         exchange.context().header("Cache-Control", "no-store");
         exchange.json(status, json(key.user(), key.secret()));
     }
@@ -87,8 +88,10 @@ public final class UsersApi {
                                 subjects.stream().map(UsersApi::subject).toList()),
                 Optional.ofNullable(body.suspended()),
                 RateLimitsBody.update(body.rateLimits()),
-                user -> InternalRequest.conditionOf(exchange, UserInfo.class)
-                        .ifPresent(check -> check.accept(json(user))));
+                user -> {
+                    InternalRequest.conditionOf(exchange, UserInfo.class).ifPresent(check -> check.accept(json(user)));
+                    exchange.audit().setFormer(json(user));
+                });
         exchange.json(200, json(users.update(exchange.pathParam("user"), change)));
     }
 

@@ -79,6 +79,8 @@ public final class VolumesApi {
         if (body.name() == null || body.name().isEmpty()) {
             throw Problem.invalid("field 'name' is missing");
         }
+        exchange.audit().setVolume(body.name());
+        exchange.audit().setRequested(body);
         String owner = exchange.authorizer().checkCreates(body.name());
         if (body.historyWindowSeconds() != null) {
             // The volume may adopt the data of a deleted one, and a shorter window discards history.
@@ -96,6 +98,10 @@ public final class VolumesApi {
                         Optional.ofNullable(body.cloneFrom()).map(from -> cloneOrigin(exchange, from)),
                         settings(exchange, body.settings())),
                 waitTime(exchange));
+        if (change.existed()) {
+            // The request has repeated what the volume has.
+            exchange.audit().setFormer(body);
+        }
         exchange.context().header("Location", "/storage/volumes/" + body.name());
         if (change.complete()) {
             exchange.json(change.existed() ? 200 : 201, VolumeJson.of(change.volume()));
@@ -235,12 +241,16 @@ public final class VolumesApi {
             // The cluster role Operator is not enough, because these can discard data.
             exchange.authorizer().check(Permission.MANAGE, Scope.below(name, ""));
         }
+        exchange.audit().setRequested(body);
         VolumeChange change = plane.updateVolume(
                 name,
                 settings(exchange, body),
                 waitTime(exchange),
-                InternalRequest.conditionOf(exchange, VolumeInfo.class)
-                        .map(check -> volume -> check.accept(VolumeJson.of(volume))));
+                Optional.of(volume -> {
+                    VolumeInfo present = VolumeJson.of(volume);
+                    InternalRequest.conditionOf(exchange, VolumeInfo.class).ifPresent(check -> check.accept(present));
+                    exchange.audit().setFormer(present);
+                }));
         if (change.complete()) {
             exchange.json(200, VolumeJson.of(change.volume()));
         } else {

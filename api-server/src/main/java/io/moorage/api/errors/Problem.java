@@ -117,6 +117,10 @@ public final class Problem extends HttpError {
         return this;
     }
 
+    public boolean mayHaveTakenEffect() {
+        return mayHaveTakenEffect != null;
+    }
+
     @Override
     public Problem header(String name, String value) {
         super.header(name, value);

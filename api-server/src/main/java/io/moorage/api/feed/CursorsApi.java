@@ -132,9 +132,12 @@ public final class CursorsApi {
 
     /** Finds a cursor whose changes the sender may read; the others do not exist for it. */
     private Versioned<Cursor> find(HttpExchange exchange) {
-        return records.get(recordName(exchange))
-                .filter(cursor -> maySee(exchange, cursor.value()))
-                .orElseThrow(() -> notFound(exchange));
+        Versioned<Cursor> cursor = records.get(recordName(exchange)).orElseThrow(() -> notFound(exchange));
+        if (!maySee(exchange, cursor.value())) {
+            exchange.audit().setRefused("no grant shows the cursor");
+            throw notFound(exchange);
+        }
+        return cursor;
     }
 
     private static boolean maySee(HttpExchange exchange, Cursor cursor) {

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /** The receivers of S3's notifications, at /storage/notification-targets. */
@@ -43,7 +44,9 @@ public final class NotificationTargetsApi {
         String secret = Objects.requireNonNullElse(body.secret(), "");
         WebhooksApi.checkSecret(secret);
         NotificationTarget target = new NotificationTarget(WebhooksApi.checkUrl(body.url(), addresses), secret);
-        long version = targets.get(name).map(Versioned::version).orElse(0L);
+        Optional<Versioned<NotificationTarget>> former = targets.get(name);
+        former.ifPresent(found -> exchange.audit().setFormer(found.value()));
+        long version = former.map(Versioned::version).orElse(0L);
         if (version == 0 && targets.names("").size() >= MAX_TARGETS) {
             throw new Problem(
                     409,

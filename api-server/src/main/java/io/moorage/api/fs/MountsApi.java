@@ -102,6 +102,7 @@ public final class MountsApi {
         int status = switch (error) {
             case MOUNT_ERROR_QUOTA, MOUNT_ERROR_NO_SPACE -> 507;
             case MOUNT_ERROR_NOT_FOUND, MOUNT_ERROR_STALE -> 404;
+            case MOUNT_ERROR_DENIED -> 403;
             case MOUNT_ERROR_OUTCOME_UNKNOWN -> 503;
             default -> 409;
         };
@@ -248,6 +249,7 @@ public final class MountsApi {
                     exchange.chargeBatched(true);
                 }
             } catch (LimitExceededException e) {
+                exchange.auditKey(volume, request.getRoot() + "*", 429);
                 return false;
             }
             admitted++;

@@ -103,6 +103,7 @@ public final class SnapshotsApi {
                 .map(SnapshotInfo.Request::name)
                 .orElseGet(SnapshotsApi::nameOfNow);
         VolumeHistory.checkName(name);
+        exchange.audit().setRequested(new SnapshotInfo.Request(name));
         return name;
     }
 

@@ -1,13 +1,16 @@
 package io.moorage.api.http;
 
 import io.moorage.api.security.SignIn;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The facts for the {@link AuditLog} that a request's method, route and status do not show. Handlers report what they have obeyed, so
- * a client cannot disguise a request by parameters that its route ignores. Not thread-safe.
+ * a client cannot disguise a request by parameters that its route ignores. The methods only store their arguments, because most requests
+ * leave no line. Not thread-safe.
  */
 @NullMarked
 public final class AuditDetails {
@@ -20,14 +23,135 @@ public final class AuditDetails {
     String source = "";
     String target = "";
     boolean isIncomplete;
-    SignIn refused = SignIn.NONE;
+
+    /** Whether a success leaves a line. */
+    boolean isChange;
 
     /** 0: that of the response. */
     int status;
 
-    /** Names the owner of a genuine credential that gives no access, so that the request has no principal. */
-    public void setRefused(SignIn signIn) {
-        refused = signIn;
+    /** What has ended the request; null if its handler has answered. */
+    @Nullable
+    Throwable failure;
+
+    /** Why the sender is refused, if neither the failure nor a decision says so; null otherwise. */
+    @Nullable
+    String refusal;
+
+    SignIn signer = SignIn.NONE;
+
+    /** What the request addresses, unless its route has that in the path; "" if that is not known. */
+    String volume = "";
+
+    String key = "";
+    String resource = "";
+
+    String issued = "";
+
+    @Nullable
+    Instant expires;
+
+    @Nullable
+    Object before;
+
+    /** Null if the request changes no settings. */
+    @Nullable
+    Object after;
+
+    /** Whether {@link #after} has only the fields that the request sets. */
+    boolean isAfterPartial;
+
+    /** Null unless the console has called an API for this request. */
+    @Nullable
+    ConsoleCalls calls;
+
+    /** The lines of this request and of its console calls that had no effect, and those of them that were left out. */
+    int failedLines;
+
+    @Nullable
+    AuditLine omitted;
+
+    AuditDetails(boolean isChange) {
+        this.isChange = isChange;
+    }
+
+    /** Declares that a GET changes something, signs someone in or issues a credential. */
+    public void setChange() {
+        isChange = true;
+    }
+
+    /** Reports the error that a handler answers by itself, instead of throwing it. */
+    public void setFailure(Throwable error) {
+        failure = error;
+    }
+
+    /** Reports a refusal that the response hides, such as by a redirect or by 404. The first reason counts. */
+    public void setRefused(String reason) {
+        if (refusal == null) {
+            refusal = reason;
+        }
+    }
+
+    /** Like {@link #setRefused(String)}, for a genuine credential that gives no access, so that the request has no principal. */
+    public void setRefused(SignIn owner, String reason) {
+        setSigner(owner);
+        setRefused(reason);
+    }
+
+    /** Names the owner of a genuine credential, for the case that the request ends before it has a principal. */
+    public void setSigner(SignIn owner) {
+        signer = owner;
+    }
+
+    /** Names what the request addresses, for the case that it ends before a right is checked. An empty key stands for the volume. */
+    public void setAddress(String ofVolume, String ofKey) {
+        volume = ofVolume;
+        key = ofKey;
+    }
+
+    /** Names a StorageUser as the resource, where the path does not. */
+    public void setUser(String name) {
+        resource = AuditedNames.USER + "/" + name;
+    }
+
+    /** Names a volume as the resource, whatever other volumes the request needs rights for. */
+    public void setVolume(String name) {
+        setAddress(name, "");
+        resource = name + ":*";
+    }
+
+    /**
+     * Reports a credential that the response contains.
+     *
+     * @param credential its kind, and its id if it has one; never its secret
+     * @param end null if it does not expire
+     */
+    public void setIssued(String credential, @Nullable Instant end) {
+        isChange = true;
+        issued = credential;
+        expires = end;
+    }
+
+    /**
+     * Reports the whole settings before and after a change. Both may hold secrets; see {@link AuditedChanges}.
+     *
+     * @param former null if the request creates the settings
+     */
+    public void setChanges(@Nullable Object former, Object present) {
+        before = former;
+        after = present;
+        isAfterPartial = false;
+    }
+
+    /** Reports the fields that a request sets. {@link HttpExchange#body} does this for each JSON body. */
+    public void setRequested(Object fields) {
+        after = fields;
+        isAfterPartial = true;
+    }
+
+    /** Reports the settings that the {@link #setRequested requested} fields replace, so that the line omits those that stay. */
+    public void setFormer(Object settings) {
+        before = settings;
     }
 
     /** Names the operation of a route that has several, such as "move". */
@@ -49,13 +173,21 @@ public final class AuditDetails {
     }
 
     /** Gives a key its own line, for a request that may do different things to its keys. */
-    public void addKey(String volume, String key, String operationOfKey) {
-        keys.add(new Key(volume, key, "", operationOfKey, 0));
+    public void addKey(String ofVolume, String ofKey, String operationOfKey) {
+        keys.add(new Key(ofVolume, ofKey, "", operationOfKey, 0));
     }
 
     /** Reports that a comparison failed and nothing was written, although the response has the status 200. */
     public void setConditionFailed() {
         status = 412;
+    }
+
+    /** Reports that an action of the console has left some or all of its work undone, although the response has the status 200. */
+    public void setUndone() {
+        status = 409;
+        if (calls != null) {
+            calls.keepRefusals();
+        }
     }
 
     /** Reports that the request failed after it had done a part of its work, or had sent a part of its answer. */

@@ -1,5 +1,6 @@
 package io.moorage.api.http;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
@@ -11,70 +12,52 @@ import ch.qos.logback.core.rolling.RollingPolicyBase;
 import ch.qos.logback.core.rolling.RolloverFailure;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.util.FileSize;
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
-import io.javalin.http.Context;
 import io.moorage.api.config.ApiConfig;
+import io.moorage.api.security.Authorizer.Decision;
 import io.moorage.api.security.Authorizer;
-import io.moorage.api.security.Principal;
-import io.moorage.api.security.SignIn;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.function.UnaryOperator;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records who did what: one JSON object a line for every request that changes something or is refused, and for the others as well if
- * {@code audit.reads} is true. It has no headers, query strings or bodies, so that no secret gets into it. Thread-safe.
+ * Records who did what: one JSON object a line for each change, sign-in, issued credential and refusal, and for reads as well if
+ * {@code audit.reads} is true. The {@link RequestPipeline} calls it when a request has ended, and nothing else writes a line.
  *
- * <p>Keys in encrypted volumes are replaced by "...", because logs are not encrypted.
+ * <p>This class chooses the lines of a request. {@link AuditedSender} says who asked, {@link AuditedNames} for which resource, {@link
+ * AuditOutcome} how it ended, and {@link AuditedChanges} what has changed. A line has no headers, query strings or bodies, so that no secret
+ * gets into it.
  *
- * <p>Lines go to {@code audit.file}, which is replaced at 100 MiB while ten older ones are kept, or to the standard output.
+ * <p>Lines go to {@code audit.file}, which is replaced at 100 MiB while ten older ones are kept, or to the standard output. Thread-safe.
  */
 public final class AuditLog {
     private static final String NAME = "audit";
-    private static final Set<String> READING_METHODS = Set.of("GET", "HEAD", "OPTIONS");
     private static final int KEPT_FILES = 10;
-    private static final Pattern SEGMENT = Pattern.compile("/([-a-z0-9.]+)");
-
-    /** As in /storage/volumes/NAME. */
-    private static final int MAX_VOLUME_DEPTH = 3;
-
-    /** Of a field as it is written, in UTF-8. Keys have up to 1,280 bytes. */
-    private static final int MAX_FIELD_BYTES = 2048;
-
-    /** For requests without effect, with which a client without rights could otherwise quickly rotate all older lines out of the log. */
-    private static final int MAX_FAILED_FIELD_BYTES = 512;
 
     /** Lines for the keys of one request that were not changed. One more line has the number of the others. */
     private static final int MAX_FAILED_KEYS = 10;
 
-    private record Line(
-            String action, String operation, String path, String resource, String version, String rule, int status) {
-        /** After a failure of the server, the change may have taken effect. */
-        boolean hasNoEffect() {
-            return status >= 400 && status < 500;
-        }
-    }
-
-    private static final int UNAUTHORIZED = 401;
-    private static final int FORBIDDEN = 403;
-
     private final Logger log = (Logger) LoggerFactory.getLogger(NAME);
     private final boolean reads;
-    private final Predicate<String> isEncrypted;
+    private final AuditedNames names;
+    private final UnaryOperator<String> ownerOfKey;
 
-    /** Uses the appenders that the program's logging configuration has. @param isEncrypted tests the name of a volume */
-    public AuditLog(ApiConfig.Audit config, Predicate<String> isEncrypted) {
-        this.isEncrypted = isEncrypted;
+    /**
+     * Uses the appenders that the program's logging configuration has.
+     *
+     * @param isEncrypted tests the name of a volume
+     * @param ownerOfKey returns the user of an access key, or ""
+     */
+    public AuditLog(ApiConfig.Audit config, Predicate<String> isEncrypted, UnaryOperator<String> ownerOfKey) {
+        this.names = new AuditedNames(isEncrypted);
         this.reads = config.reads();
+        this.ownerOfKey = ownerOfKey;
     }
 
     /** Sends the lines of all audit logs of this process where the configuration says. */
@@ -84,12 +67,15 @@ public final class AuditLog {
         PatternLayoutEncoder encoder = new PatternLayoutEncoder();
         encoder.setContext(context);
         encoder.setPattern("%msg%n");
+        encoder.setCharset(StandardCharsets.UTF_8);
         encoder.start();
         OutputStreamAppender<ILoggingEvent> appender =
                 config.file() == null ? new ConsoleAppender<>() : rollingFile(config.file(), context);
         appender.setContext(context);
         appender.setEncoder(encoder);
         appender.start();
+        // With the level of the root, log.level would turn the audit log off, without a line.
+        logger.setLevel(Level.INFO);
         logger.setAdditive(false);
         logger.addAppender(appender);
     }
@@ -108,179 +94,115 @@ public final class AuditLog {
         return appender;
     }
 
-    /** Records a request that has its response, and each key of a request for many. */
-    public void record(HttpExchange exchange) {
+    /** Records a request that has its response. */
+    void record(HttpExchange exchange) {
         AuditDetails details = exchange.audit();
         int status = details.status == 0 ? exchange.outcome() : details.status;
-        String method = exchange.context().req().getMethod();
-        boolean logsSuccess = reads || !(exchange.isRoutine() || READING_METHODS.contains(method));
-        if (!log.isInfoEnabled() || !(logsSuccess || isRefusal(status))) {
+        HttpExchange root = InternalRequest.rootOf(exchange);
+        if (root != exchange && root.audit().calls == null) {
+            root.audit().calls = new ConsoleCalls();
+        }
+        boolean isWanted = reads || details.isChange;
+        boolean mayBeRefused = status >= 400 || details.refusal != null || !details.keys.isEmpty() || details.omitted != null;
+        if (!(isWanted || mayBeRefused) || !log.isInfoEnabled()) {
             return;
         }
-        Line own = line(
-                exchange.authorizer(),
-                method + " " + exchange.operation(),
-                details.operation,
-                loggedPath(exchange),
-                status);
-        if (details.keys.isEmpty()) {
-            write(exchange, own, 0);
+        AuditOutcome outcome = AuditOutcome.of(exchange, status);
+        AuditLine own = new AuditLine(
+                exchange.action(), details.operation, names.path(exchange), names.resource(exchange), "", shown(outcome, exchange.authorizer()));
+        if (root != exchange && !isCallWritten(exchange, own, root.audit().calls)) {
+            return;
         }
-        int failed = 0;
-        for (Line line : linesOfKeys(exchange, own)) {
-            if (!line.hasNoEffect() || ++failed <= MAX_FAILED_KEYS) {
-                write(exchange, line, 0);
+        for (AuditLine line : details.calls == null ? linesOf(exchange, own) : details.calls.linesFor(own)) {
+            if (isWanted || line.outcome().isRefusal()) {
+                writeOrOmit(exchange, root, line);
             }
         }
-        if (failed > MAX_FAILED_KEYS) {
-            write(
-                    exchange,
-                    new Line(own.action, own.operation, own.path, "", "", "", own.status),
-                    failed - MAX_FAILED_KEYS);
+        if (root == exchange && details.omitted != null) {
+            AuditLine summary = new AuditLine(own.action(), own.operation(), own.path(), "", "", details.omitted.outcome());
+            write(exchange, root, summary, details.failedLines - MAX_FAILED_KEYS);
         }
     }
 
-    private List<Line> linesOfKeys(HttpExchange exchange, Line own) {
-        List<Line> lines = new ArrayList<>();
+    /** Whether a call of the console is written now, and not left to the browser's request. */
+    private static boolean isCallWritten(HttpExchange call, AuditLine line, ConsoleCalls calls) {
+        if (InternalRequest.willBeRepeated(call)) {
+            return false;
+        }
+        if (call.audit().isChange) {
+            calls.addLine();
+        } else if (line.outcome().isRefusal()) {
+            calls.addRefusedRead(line);
+            return false;
+        }
+        return true;
+    }
+
+    /** The keys that a request changes have their lines in place of its own. A listing is a read by itself, beside those of its files. */
+    private List<AuditLine> linesOf(HttpExchange exchange, AuditLine own) {
+        AuditDetails details = exchange.audit();
+        if (details.keys.isEmpty() && exchange.batched().isEmpty()) {
+            return List.of(own);
+        }
+        List<AuditLine> lines = new ArrayList<>();
+        if (details.keys.isEmpty() && !details.isChange) {
+            lines.add(own);
+        }
         for (BatchedRequest file : exchange.batched()) {
-            String path = isEncrypted.test(file.volume()) ? file.path("...") : file.path();
-            lines.add(line(
-                    file.authorizer(),
+            Authorizer authorizer = file.authorizer();
+            AuditOutcome outcome = outcomeOfKey(file.status(), exchange, own, authorizer.lastDecision());
+            lines.add(new AuditLine(
                     file.method() + " " + BatchedRequest.ROUTE,
                     "",
-                    path,
-                    file.statusOr(own.status)));
+                    names.path(file),
+                    names.shown(authorizer.lastScope()),
+                    "",
+                    shown(outcome, authorizer)));
         }
-        for (AuditDetails.Key key : exchange.audit().keys) {
-            int status = key.status() == 0 ? own.status : key.status();
+        Authorizer authorizer = exchange.authorizer();
+        for (AuditDetails.Key key : details.keys) {
             String scope = key.volume() + ":" + key.key();
             // The request remembers its first denial, which says nothing about its other keys.
-            boolean isOwnRule = exchange.authorizer().lastDecision().allowed()
-                    ? !isRefusal(status)
-                    : isRefusal(status) && scope.equals(exchange.authorizer().lastScope());
-            String operation = key.operation().isEmpty() ? own.operation : key.operation();
-            lines.add(new Line(
-                    own.action, operation, own.path, shown(scope), key.version(), isOwnRule ? own.rule : "", status));
+            boolean isOwnRule = authorizer.lastDecision().allowed() || scope.equals(authorizer.lastScope());
+            AuditOutcome outcome = outcomeOfKey(key.status(), exchange, own, isOwnRule ? authorizer.lastDecision() : null);
+            String operation = key.operation().isEmpty() ? own.operation() : key.operation();
+            lines.add(new AuditLine(own.action(), operation, own.path(), names.shown(scope), key.version(), shown(outcome, authorizer)));
         }
         return lines;
     }
 
-    private static boolean isRefusal(int status) {
-        return status == UNAUTHORIZED || status == FORBIDDEN;
+    /** A key without a status shares the fate of its request. */
+    private static AuditOutcome outcomeOfKey(int status, HttpExchange exchange, AuditLine own, Decision decision) {
+        return status == 0 && own.status() >= 400
+                ? own.outcome()
+                : AuditOutcome.ofKey(status == 0 ? own.status() : status, exchange.audit().isChange, decision);
     }
 
-    private Line line(Authorizer authorizer, String action, String operation, String path, int status) {
+    /** The rule of a denial quotes its scope, which may have a key of an encrypted volume. */
+    private AuditOutcome shown(AuditOutcome outcome, Authorizer authorizer) {
+        if (authorizer.lastDecision().allowed()) {
+            return outcome;
+        }
         String scope = authorizer.lastScope();
-        String resource = shown(scope);
-        return new Line(
-                action,
-                operation,
-                path,
-                resource,
-                "",
-                authorizer.lastDecision().rule().replace(scope, resource),
-                status);
+        return new AuditOutcome(outcome.kind(), outcome.status(), outcome.isAllowed(), outcome.rule().replace(scope, names.shown(scope)));
     }
 
-    private String shown(String scope) {
-        int colon = scope.indexOf(':');
-        return colon > 0 && isEncrypted.test(scope.substring(0, colon)) ? scope.substring(0, colon) + ":..." : scope;
-    }
-
-    private void write(HttpExchange exchange, Line line, int omittedKeys) {
-        Principal principal = exchange.authorizer().principal();
-        AuditDetails details = exchange.audit();
-        int maxBytes = line.hasNoEffect() && !details.isIncomplete ? MAX_FAILED_FIELD_BYTES : MAX_FIELD_BYTES;
-        StringBuilder json = new StringBuilder(512).append('{');
-        appendField(json, "time", Instant.now().toString(), maxBytes);
-        appendField(json, "request", exchange.requestId(), maxBytes);
-        appendField(json, "user", principal.name(), maxBytes);
-        SignIn signIn = principal.isAnonymous() ? details.refused : principal.signIn();
-        appendField(json, "person", signIn.usedToken() ? signIn.name() : principal.name(), maxBytes);
-        appendIfPresent(json, "issuer", signIn.issuer(), maxBytes);
-        boolean isRefusedKey =
-                principal.isAnonymous() && !signIn.usedToken() && !signIn.name().isEmpty();
-        appendField(
-                json, "credential", isRefusedKey ? "access key " + signIn.name() : principal.credential(), maxBytes);
-        appendField(json, "address", exchange.client().address(), maxBytes);
-        appendField(json, "action", line.action, maxBytes);
-        appendField(json, "path", line.path, maxBytes);
-        appendField(json, "resource", line.resource, maxBytes);
-        appendIfPresent(json, "version", line.version, MAX_FAILED_FIELD_BYTES);
-        appendIfPresent(json, "operation", line.operation, maxBytes);
-        if (!details.options.isEmpty()) {
-            appendField(json, "options", String.join(",", details.options), maxBytes);
-        }
-        appendIfPresent(json, "source", shown(details.source), maxBytes);
-        appendIfPresent(json, "target", shown(details.target), maxBytes);
-        if (details.isIncomplete) {
-            json.append("\"incomplete\":true,");
-        }
-        json.append("\"allowed\":").append(!isRefusal(line.status)).append(',');
-        appendField(json, "rule", line.rule, maxBytes);
-        if (omittedKeys > 0) {
-            json.append("\"omittedKeys\":").append(omittedKeys).append(',');
-        }
-        log.info(json.append("\"status\":").append(line.status).append('}').toString());
-    }
-
-    private static void appendIfPresent(StringBuilder line, String name, String text, int maxBytes) {
-        if (!text.isEmpty()) {
-            appendField(line, name, text, maxBytes);
+    private void writeOrOmit(HttpExchange exchange, HttpExchange root, AuditLine line) {
+        AuditDetails request = root.audit();
+        if (!line.outcome().hasNoEffect() || ++request.failedLines <= MAX_FAILED_KEYS) {
+            write(exchange, root, line, 0);
+        } else if (request.omitted == null || !request.omitted.outcome().isRefusal()) {
+            request.omitted = line;
         }
     }
 
-    /** Appends a field and a comma. The client waits for the line, and an ObjectMapper takes several times as long. */
-    static void appendField(StringBuilder line, String name, String text, int maxBytes) {
-        line.append('"').append(name).append("\":\"");
-        line.append(JsonStringEncoder.getInstance().quoteAsString(shortened(text, maxBytes)))
-                .append("\",");
-    }
-
-    /** Cuts a text, and marks the cut by "...". Counts each character with the most bytes that it can take in JSON. */
-    private static String shortened(String text, int maxBytes) {
-        int bytes = 0;
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            bytes += c < ' '
-                    ? 6
-                    : c == '"' || c == '\\' ? 2 : c < 0x80 ? 1 : c < 0x800 || Character.isSurrogate(c) ? 2 : 3;
-            if (bytes > maxBytes) {
-                return text.substring(0, Character.isLowSurrogate(c) ? i - 1 : i) + "...";
-            }
-        }
-        return text;
+    private void write(HttpExchange exchange, HttpExchange root, AuditLine line, int omittedKeys) {
+        log.info(line.toJson(exchange, root, AuditedSender.of(exchange, ownerOfKey), names, omittedKeys));
     }
 
     /** Returns the path of a request without the keys of an encrypted volume. */
-    public String loggedPath(HttpExchange exchange) {
-        Context context = exchange.context();
-        String route = exchange.operation();
-        if (!route.startsWith("/")) {
-            return withoutKey(context);
-        }
-        String volume = context.pathParamMap().get("volume");
-        return volume != null && isEncrypted.test(volume)
-                ? route.replace("{volume}", volume).replace("*", "...")
-                : context.req().getRequestURI();
-    }
-
-    /** For S3, and for requests without a route. */
-    private String withoutKey(Context context) {
-        String host = context.req().getServerName();
-        for (int dot = host.indexOf('.'); dot > 0; dot = host.indexOf('.', dot + 1)) {
-            if (isEncrypted.test(host.substring(0, dot))) {
-                return "/...";
-            }
-        }
-        String path = context.req().getRequestURI();
-        Matcher segment = SEGMENT.matcher(path);
-        for (int i = 0; i < MAX_VOLUME_DEPTH && segment.find(); i++) {
-            if (segment.end() < path.length() && isEncrypted.test(segment.group(1))) {
-                return path.substring(0, segment.end()) + "/...";
-            }
-        }
-        return path;
+    String loggedPath(HttpExchange exchange) {
+        return names.path(exchange);
     }
 
     /** Renames FILE to FILE.1, that one to FILE.2, and so on. Logback's own policies read a % in the path as a pattern. */

@@ -47,8 +47,7 @@ public final class BatchedRequest {
         status = value;
     }
 
-    /** A file without a result shares the fate of the outer request. */
-    int statusOr(int ofOuterRequest) {
-        return status == 0 ? ofOuterRequest : status;
+    int status() {
+        return status;
     }
 }

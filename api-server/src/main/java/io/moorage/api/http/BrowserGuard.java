@@ -14,6 +14,9 @@ import java.util.regex.Pattern;
  * browser remembers. Thread-safe.
  */
 public final class BrowserGuard {
+    /** The reason in the audit log if {@link #isSameOrigin} is false. */
+    public static final String OTHER_ORIGIN = "a web page of another origin has sent the request";
+
     private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS");
 
     private static final Pattern PORT = Pattern.compile(":\\d+$");

@@ -34,6 +34,7 @@ public final class HttpExchange {
 
     private static final Set<String> FORM_TYPES =
             Set.of("application/x-www-form-urlencoded", "multipart/form-data", "text/plain");
+    private static final Set<String> READING_METHODS = Set.of("GET", "HEAD", "OPTIONS");
     private static final Duration MAX_WAIT = Duration.ofSeconds(60);
     private static final List<String> STATE_PARAMETERS = List.of("snapshot", "at", "asOf");
     /** The answer to a write is not paced up to this size, like headers. */
@@ -46,7 +47,7 @@ public final class HttpExchange {
     private final RequestPipeline pipeline;
     private final RequestAllowance allowance;
     private final List<BatchedRequest> batched = new ArrayList<>();
-    private final AuditDetails audit = new AuditDetails();
+    private final AuditDetails audit;
 
     /** The status of the failure that ended a read after its response had begun; 0 if there was none. */
     private int lateStatus;
@@ -66,7 +67,6 @@ public final class HttpExchange {
     /** The client for whose share {@link #bufferedKib} counts; null until the first byte. */
     private String bufferOwner;
 
-    private boolean isRoutine;
     /** Null: the signature does not cover the body. */
     private byte[] bodySha256;
 
@@ -77,6 +77,7 @@ public final class HttpExchange {
         this.requestId = requestId;
         this.operation = operation;
         this.pipeline = pipeline;
+        this.audit = new AuditDetails(!READING_METHODS.contains(context.req().getMethod()));
     }
 
     public Context context() {
@@ -103,12 +104,13 @@ public final class HttpExchange {
 
     /** Makes the audit log and the traffic counts treat a POST as a read, because it changes nothing that users see. */
     public void setRoutine() {
-        isRoutine = true;
+        audit.isChange = false;
         allowance.countAsRead();
     }
 
-    boolean isRoutine() {
-        return isRoutine;
+    /** The method and the operation. */
+    String action() {
+        return context.req().getMethod() + " " + operation;
     }
 
     /** Decides what the sender may do. Allows nothing until the front end has authenticated the request. */
@@ -210,10 +212,12 @@ public final class HttpExchange {
     /** Records a failure after the response has begun. A change keeps its status, because it took effect before it was answered. */
     public void setCutShort(int status) {
         audit.setIncomplete();
-        if (lateStatus == 0 && (isRoutine || isGet())) {
+        if (lateStatus == 0 && !audit.isChange) {
             lateStatus = status;
         }
-        InternalRequest.forwarderOf(this).ifPresent(outer -> outer.setCutShort(status));
+        if (InternalRequest.isForwarded(this)) {
+            InternalRequest.rootOf(this).setCutShort(status);
+        }
     }
 
     /** The status for logs and metrics; see {@link #setCutShort}. */
@@ -453,13 +457,18 @@ public final class HttpExchange {
 
     /** Reads a JSON body of at most 64 KiB. Unknown fields are an error. */
     public <T> T body(Class<T> type) throws IOException {
-        return parse(json(), type);
+        return audited(parse(json(), type));
     }
 
     /** Like {@link #body}, for requests that need no body. */
     public <T> Optional<T> optionalBody(Class<T> type) throws IOException {
         byte[] bytes = json();
-        return bytes.length == 0 ? Optional.empty() : Optional.of(parse(bytes, type));
+        return bytes.length == 0 ? Optional.empty() : Optional.of(audited(parse(bytes, type)));
+    }
+
+    private <T> T audited(T body) {
+        audit.setRequested(body);
+        return body;
     }
 
     private byte[] json() throws IOException {

@@ -7,6 +7,7 @@ import io.moorage.protocol.v1.ErrorCode;
 import jakarta.servlet.ReadListener;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.ServletInputStream;
+import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletRequestWrapper;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.ByteArrayInputStream;
@@ -39,7 +40,9 @@ import org.slf4j.MDC;
 public final class InternalRequest extends HttpServletRequestWrapper {
     private static final String SENDER = "io.moorage.sender";
     private static final String CAPTURED = "io.moorage.captured";
-    private static final String FORWARDER = "io.moorage.forwarder";
+    private static final String OUTER = "io.moorage.outer";
+    private static final String FORWARDED = "io.moorage.forwarded";
+    private static final String WAITS = "io.moorage.waits";
     private static final String EDIT = "io.moorage.edit";
     private static final String CONDITION = "io.moorage.condition.";
     private static final String RATE_LIMITED = "io.moorage.rate-limited";
@@ -59,6 +62,7 @@ public final class InternalRequest extends HttpServletRequestWrapper {
     public InternalRequest(HttpExchange outer, Principal sender, String method, String target) {
         super(outer.context().req());
         attributes.put(SENDER, sender);
+        attributes.put(OUTER, outer);
         this.method = method;
         int mark = target.indexOf('?');
         this.path = mark < 0 ? target : target.substring(0, mark);
@@ -79,9 +83,14 @@ public final class InternalRequest extends HttpServletRequestWrapper {
         return context.req().getAttribute(CAPTURED) != null;
     }
 
-    /** Returns the browser's request, if {@link #forward} shares its response with this one. */
-    static Optional<HttpExchange> forwarderOf(HttpExchange exchange) {
-        return Optional.ofNullable((HttpExchange) exchange.context().req().getAttribute(FORWARDER));
+    /** Returns the browser's request for a call of the console, and any other request itself. */
+    static HttpExchange rootOf(HttpExchange exchange) {
+        return exchange.context().req().getAttribute(OUTER) instanceof HttpExchange outer ? outer : exchange;
+    }
+
+    /** Whether {@link #forward} shares the response of the browser's request with this one. */
+    static boolean isForwarded(HttpExchange exchange) {
+        return exchange.context().req().getAttribute(FORWARDED) != null;
     }
 
     /** Marks a request as a change of the present object or lifecycle rules, which keeps what S3 would reset. */
@@ -123,9 +132,22 @@ public final class InternalRequest extends HttpServletRequestWrapper {
         context.req().setAttribute(RATE_LIMITED, true);
     }
 
-    /** Whether a rate limit refused the last run of this request, which therefore had no effect. */
-    public boolean wasRateLimited() {
-        return attributes.containsKey(RATE_LIMITED);
+    /** Declares whether the caller will repeat this request if a rate limit refuses its next run. Such a run leaves no audit line. */
+    public void setWaitsForRateLimits(boolean waits) {
+        attributes.put(WAITS, waits);
+    }
+
+    /** Whether a rate limit refused the last run of this request, which therefore had no effect, and the caller waits for that limit. */
+    public boolean mustBeRepeated() {
+        return willBeRepeated(this);
+    }
+
+    static boolean willBeRepeated(HttpExchange exchange) {
+        return willBeRepeated(exchange.context().req());
+    }
+
+    private static boolean willBeRepeated(HttpServletRequest request) {
+        return request.getAttribute(RATE_LIMITED) != null && Boolean.TRUE.equals(request.getAttribute(WAITS));
     }
 
     /** Sets a header. Like Jetty, the request has one character for each byte of its UTF-8. */
@@ -166,7 +188,7 @@ public final class InternalRequest extends HttpServletRequestWrapper {
 
     /** Runs the request in this thread, and streams its response to the browser. */
     public void forward(HttpExchange outer) throws IOException {
-        attributes.put(FORWARDER, outer);
+        attributes.put(FORWARDED, true);
         run(outer, outer.context().res());
     }
 

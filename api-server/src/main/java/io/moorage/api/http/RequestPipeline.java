@@ -1,5 +1,6 @@
 package io.moorage.api.http;
 
+import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -13,7 +14,6 @@ import io.moorage.api.limits.RequestAllowance;
 import io.moorage.api.limits.RequestAllowance.Outcome;
 import io.moorage.api.limits.RequestSlots;
 import io.moorage.api.limits.TrafficMeter;
-import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SharedLimit;
@@ -179,6 +179,27 @@ public final class RequestPipeline {
         run(context, operation, Traffic.UNCOUNTED, handler, true);
     }
 
+    /** Makes a server record the requests that it refuses before it chooses a route. */
+    public void watchRouting(JavalinConfig javalin) {
+        RequestRouting.install(javalin, (context, problem) -> answerUnrouted(context, problem, "the method is overridden"));
+    }
+
+    /**
+     * Answers a request that reaches no handler. It has no metrics, because its sender chooses its method freely.
+     *
+     * @param refusal the reason for the audit log; null if the request has only failed
+     */
+    public void answerUnrouted(Context context, HttpError error, String refusal) {
+        HttpExchange exchange =
+                new HttpExchange(context, frontEnd.assignRequestId(context), "Unknown", this, new RequestAllowance(limiter));
+        context.attribute(HANDLED, true);
+        if (refusal != null) {
+            exchange.audit().setRefused(refusal);
+        }
+        error.write(context, exchange.requestId());
+        audit.record(exchange);
+    }
+
     TrafficMeter traffic() {
         return limiter.traffic();
     }
@@ -206,19 +227,19 @@ public final class RequestPipeline {
             exchange.paceResult();
         } catch (LimitExceededException e) {
             isLimited = true;
+            exchange.audit().setFailure(e);
             InternalRequest.markRateLimited(context);
             answer(
                     exchange,
                     frontEnd.rateLimited(Reasons.of(e)).header("Retry-After", Long.toString(e.retryAfterSeconds())));
         } catch (HttpError e) {
-            if (e.getCause() instanceof InvalidTokenException refusal) {
-                exchange.audit().setRefused(refusal.signIn());
-            }
+            exchange.audit().setFailure(e);
             answer(exchange, e);
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_INTERNAL) {
                 LOG.error("request failed because of a bug", e);
             }
+            exchange.audit().setFailure(e);
             answer(exchange, clusterError(e));
         } catch (EofException e) {
             LOG.debug("client closed the connection: {}", e.toString());

@@ -1,6 +1,7 @@
 package io.moorage.api.http;
 
 import io.javalin.config.JavalinConfig;
+import io.javalin.http.Context;
 import io.javalin.http.servlet.DefaultTasks;
 import io.moorage.api.errors.Problem;
 import io.moorage.protocol.Reasons;
@@ -8,6 +9,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -25,14 +27,18 @@ final class RequestRouting {
 
     private RequestRouting() {}
 
-    /** Also leaves out Javalin's search for handlers before and after a route, because {@link RequestPipeline} does that work. */
-    @SuppressWarnings("unchecked") // Javalin takes generic varargs.
     static void install(JavalinConfig javalin) {
+        install(javalin, (context, problem) -> problem.write(context, UUID.randomUUID().toString()));
+    }
+
+    /** Replaces an earlier installation. Also leaves out Javalin's search for handlers before and after a route, because {@link RequestPipeline} does that work. */
+    @SuppressWarnings("unchecked") // Javalin takes generic varargs.
+    static void install(JavalinConfig javalin, BiConsumer<Context, Problem> refuse) {
         javalin.requestLifeCycle(
                 (tasks, servlet, context, path) -> {
                     Optional<Problem> refusal = refusal(context.req());
                     if (refusal.isPresent()) {
-                        refusal.get().write(context, UUID.randomUUID().toString());
+                        refuse.accept(context, refusal.get());
                     } else {
                         DefaultTasks.INSTANCE.getHTTP().createTasks(tasks, servlet, context, path);
                     }

@@ -7,6 +7,7 @@ import io.moorage.api.s3.auth.SignatureV4Verifier.Authentication;
 import io.moorage.api.s3.http.RequestHead;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.security.FailedLogins;
+import io.moorage.api.security.KeyRefusal;
 import io.moorage.api.security.Principal;
 import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.api.security.token.SignIns;
@@ -17,7 +18,6 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.time.Instant;
 import java.util.Base64;
-import java.util.Optional;
 
 /**
  * Identifies the senders of requests to the JSON APIs, by the header Authorization:
@@ -95,23 +95,24 @@ public final class Authenticator {
     public AccessKey verifyKey(HttpExchange exchange, String id, String sentSecret) {
         String address = exchange.client().address();
         if (failures.isBlocked(address, id)) {
-            throw tooManyFailures();
+            throw KeyRefusal.unproven(id, tooManyFailures());
         }
         byte[] secret = sentSecret.getBytes(StandardCharsets.UTF_8);
         // Ids are no secret: S3 answers InvalidAccessKeyId for them too.
-        AccessKey key = findActive(id)
-                .orElseThrow(() -> unauthenticated(
-                        "the access key is unknown: it is mistyped, deleted or replaced, or its user is suspended"));
-        if (!MessageDigest.isEqual(key.secret().getBytes(StandardCharsets.UTF_8), secret)) {
+        AccessKey key = users.find(id).orElseThrow(() -> KeyRefusal.unproven(id, unknownKey()));
+        boolean isProven = MessageDigest.isEqual(key.secret().getBytes(StandardCharsets.UTF_8), secret);
+        if (key.user().suspended()) {
+            throw isProven ? KeyRefusal.suspended(id, unknownKey()) : KeyRefusal.unproven(id, unknownKey());
+        }
+        if (!isProven) {
             failures.add(address, id);
-            throw unauthenticated("the access key's secret is wrong");
+            throw KeyRefusal.unproven(id, unauthenticated("the access key's secret is wrong"));
         }
         return key;
     }
 
-    /** Finds an access key, unless its user is suspended. */
-    private Optional<AccessKey> findActive(String id) {
-        return users.find(id).filter(found -> !found.user().suspended());
+    private static Problem unknownKey() {
+        return unauthenticated("the access key is unknown: it is mistyped, deleted or replaced, or its user is suspended");
     }
 
     private Principal byToken(String token) {

@@ -61,9 +61,13 @@ final class RequestCheck {
         }
     }
 
+    boolean changes() {
+        return forms.get(0).changes();
+    }
+
     /** Throws a {@link Problem} with the status 400 or 415 if the operation would drop a part of the request. */
     void check(HttpExchange exchange) throws IOException {
-        if (!forms.get(0).changes()) {
+        if (!changes()) {
             return;
         }
         HttpServletRequest request = exchange.context().req();

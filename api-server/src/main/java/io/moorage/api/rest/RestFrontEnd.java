@@ -114,12 +114,13 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
                                     exchange -> handle(exchange, route, check)));
         }
         registerMissingHeads(javalin, pipeline, routes);
-        javalin.routes.error(404, "*", context -> unmatched(context, Problem.noRoute("no route has this path")));
+        pipeline.watchRouting(javalin);
+        javalin.routes.error(404, "*", context -> unmatched(pipeline, context, Problem.noRoute("no route has this path")));
         javalin.routes.error(
                 405,
                 "*",
                 context -> unmatched(
-                        context, new Problem(405, "method-not-allowed", "this path does not support the method")));
+                        pipeline, context, new Problem(405, "method-not-allowed", "this path does not support the method")));
     }
 
     /**
@@ -144,7 +145,11 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
 
     private void handle(HttpExchange exchange, Route route, RequestCheck check) throws IOException {
         exchange.isolateInBrowsers();
+        if (route.method().equals(HandlerType.POST) && !check.changes()) {
+            exchange.setRoutine();
+        }
         if (!BrowserGuard.isSameOrigin(exchange.context().req())) {
+            exchange.audit().setRefused(BrowserGuard.OTHER_ORIGIN);
             throw new Problem(
                     403,
                     "forbidden",
@@ -178,9 +183,9 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
                 && exchange.header("Accept").contains("text/html");
     }
 
-    private void unmatched(Context context, Problem problem) {
+    private static void unmatched(RequestPipeline pipeline, Context context, Problem problem) {
         if (!RequestPipeline.isHandled(context)) {
-            problem.write(context, assignRequestId(context));
+            pipeline.answerUnrouted(context, problem, null);
         }
     }
 

@@ -106,6 +106,9 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
 
     /** Serves S3 below a path of a server. @param mount such as "/s3"; empty: the root */
     void register(JavalinConfig javalin, String mount) {
+        if (mount.isEmpty()) {
+            pipeline.watchRouting(javalin);
+        }
         for (HandlerType method : METHODS) {
             if (!mount.isEmpty()) {
                 javalin.routes.addHttpHandler(method, mount, context -> handle(context, mount));
@@ -139,6 +142,7 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
         }
         S3Address address = S3Address.parse(head.rawPath(), mount, bucketInHost);
         S3Target target = address.target();
+        http.audit().setAddress(target.bucket(), target.key());
         if (SecurityTokenService.isRequest(head, target)) {
             // The credentials are in the body, which may arrive slowly.
             http.setAuthorizer(Authorizer.anonymous());
@@ -152,7 +156,7 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
         http.setOperation(route.operation());
         Optional<Principal> ofConsole = InternalRequest.senderOf(http);
         Authentication authentication = route.isSigned() && ofConsole.isEmpty()
-                ? signatures.verify(head, address, http.client())
+                ? authenticate(http, head, address)
                 : new Authentication(ofConsole.orElse(Principal.ANONYMOUS), Payload.UNSIGNED);
         S3Exchange exchange = new S3Exchange(http, options, target, authentication, policies);
         if (ofConsole.isEmpty()) {
@@ -160,6 +164,14 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
         }
         exchange.refuseKeysInClear();
         routes.dispatch(route, exchange);
+    }
+
+    private Authentication authenticate(HttpExchange http, RequestHead head, S3Address address) {
+        try {
+            return signatures.verify(head, address, http.client());
+        } catch (S3Exception e) {
+            throw S3Signatures.audited(http, e);
+        }
     }
 
     private boolean isKnownBucket(HttpExchange http, String name) {

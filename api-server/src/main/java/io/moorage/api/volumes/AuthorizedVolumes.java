@@ -124,6 +124,9 @@ public record AuthorizedVolumes(VolumeAccess volumes) {
      */
     public VolumeRef findOrCreate(HttpExchange exchange, String volume) {
         if (volumes.plane().resolve(volume).isEmpty()) {
+            exchange.audit().setChange();
+            exchange.audit().setAddress(volume, "");
+            exchange.audit().addOption("createVolume");
             exchange.authorizer().checkWritesAnywhere(volume);
             volumes.plane()
                     .createVolume(

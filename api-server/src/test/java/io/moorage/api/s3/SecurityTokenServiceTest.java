@@ -100,7 +100,7 @@ class SecurityTokenServiceTest {
                 config,
                 new SimpleMeterRegistry(),
                 new AtomicBoolean(),
-                new AuditLog(config.audit(), volume -> false),
+                new AuditLog(config.audit(), volume -> false, key -> ""),
                 new RateLimiter(user -> RateLimits.NONE, volume -> RateLimits.NONE, new SimpleMeterRegistry()),
                 new ClientAddresses(List.of(), InstantSource.system()));
         return Listener.create(config, "127.0.0.1", port, null, javalin -> {

@@ -16,6 +16,7 @@ import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -76,6 +77,7 @@ public final class SharedLinks {
         }
         String purpose = person.usedToken() ? PURPOSE_WITH_ETAG : PURPOSE;
         String link = Href.to("shared", "token", logins.seal(purpose, shared, Duration.ofSeconds(seconds)));
+        visit.exchange().audit().setIssued(Principal.SHARED_LINK, Instant.now().plusSeconds(seconds));
         return Outcome.done(
                         file.page(),
                         "Anyone with this link can download " + Words.name(file.name()) + " for " + Words.span(seconds)
@@ -91,9 +93,9 @@ public final class SharedLinks {
     public void download(Visit visit) throws IOException {
         String token = visit.param("token");
         Optional<SharedFile> link = logins.unseal(PURPOSE, token, SharedFile.class)
-                .or(() -> logins.unseal(PURPOSE_WITH_ETAG, token, SharedFile.class))
-                .filter(shared -> logins.actAs(visit, shared.author(), Principal.SHARED_LINK));
-        if (link.isEmpty() || !isStillShared(visit, link.get())) {
+                .or(() -> logins.unseal(PURPOSE_WITH_ETAG, token, SharedFile.class));
+        link.ifPresent(shared -> visit.exchange().audit().setAddress(shared.volume(), shared.path()));
+        if (link.isEmpty() || !logins.actAs(visit, link.get().author(), Principal.SHARED_LINK) || !isStillShared(visit, link.get())) {
             throw new Problem(
                     403,
                     "forbidden",

@@ -23,7 +23,10 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Logins, as encrypted cookies that every API server can read. A cookie holds the {@link SignIn}, with which the login ends.
- * {@link SignOuts} ends a single one. Thread-safe.
+ * {@link SignOuts} ends a single one.
+ *
+ * <p>The keys for logins and shared links derive from the session keys. Stored logins would fail while the volume {@code system} has no
+ * leader, so only sign-outs and the use of one-time links are stored there. Thread-safe.
  */
 @NullMarked
 public final class Logins {
@@ -57,16 +60,21 @@ public final class Logins {
     /** Makes the user of the cookie the sender of the request. Returns false if there is no valid login. */
     public boolean resume(Visit visit) {
         Optional<Login> login = login(visit);
-        boolean isValid = login.isPresent()
-                && !signOuts.contains(login.get())
-                && actAs(visit, login.get().origin(), Principal.CONSOLE);
-        if (isValid) {
-            visit.setCsrfToken(login.orElseThrow().csrfToken());
-            // The ID token stays out of pages.
-            visit.setSignOutUrl(
-                    ID_TOKEN_HINT.matcher(login.orElseThrow().signOutUrl()).replaceFirst(""));
+        if (login.isEmpty()) {
+            visit.exchange().audit().setRefused("the login is missing or has expired");
+            return false;
         }
-        return isValid;
+        if (signOuts.contains(login.get())) {
+            visit.exchange().audit().setRefused(login.get().origin(), "the login was signed out");
+            return false;
+        }
+        if (!actAs(visit, login.get().origin(), Principal.CONSOLE)) {
+            return false;
+        }
+        visit.setCsrfToken(login.get().csrfToken());
+        // The ID token stays out of pages.
+        visit.setSignOutUrl(ID_TOKEN_HINT.matcher(login.get().signOutUrl()).replaceFirst(""));
+        return true;
     }
 
     /** Returns the login in the cookie, without checking its origin. */
@@ -89,7 +97,7 @@ public final class Logins {
                     user, () -> PolicyRequest.conditions(exchange, user, Optional.empty()), host.policies()));
             return true;
         } catch (InvalidTokenException e) {
-            exchange.audit().setRefused(origin);
+            exchange.audit().setRefused(origin, Reasons.of(e));
             return false;
         }
     }
@@ -112,6 +120,7 @@ public final class Logins {
                 .findFirst()
                 .orElseGet(() -> cookie.apply(""));
         setCookie(visit, "login", value, lifetime);
+        visit.exchange().audit().setIssued("console login", Instant.now().plus(lifetime));
     }
 
     /**

@@ -81,6 +81,7 @@ public final class SignInPage {
         String user = key.user().name();
         long version = linkUses.get(user).map(Versioned::version).orElse(0L);
         String token = logins.seal(LINK, new OneTimeLink(origin, user, version), LINK_LIFETIME);
+        visit.exchange().audit().setIssued(LINK, Instant.now().plus(LINK_LIFETIME));
         visit.exchange()
                 .json(
                         201,
@@ -88,7 +89,9 @@ public final class SignInPage {
     }
 
     public void byLink(Visit visit) {
-        OneTimeLink link = logins.unseal(LINK, visit.param("token"), OneTimeLink.class)
+        Optional<OneTimeLink> genuine = logins.unseal(LINK, visit.param("token"), OneTimeLink.class);
+        genuine.ifPresent(found -> visit.exchange().audit().setSigner(found.origin()));
+        OneTimeLink link = genuine
                 .filter(valid ->
                         linkUses.put(valid.user(), new LinkUse(Instant.now().toString()), valid.version()))
                 .orElseThrow(() -> refused(
@@ -105,7 +108,7 @@ public final class SignInPage {
                     flow.begin(visit.required("issuer"), visit.required("audience"), visit.required("callback")),
                     next(visit));
         } catch (InvalidTokenException e) {
-            throw refused(Reasons.of(e));
+            throw e.answeredBy(refused(Reasons.of(e)));
         }
     }
 
@@ -120,6 +123,7 @@ public final class SignInPage {
     }
 
     public void fromIssuer(Visit visit) {
+        visit.exchange().audit().setChange();
         PendingSignIn pending = Logins.cookie(visit, "attempt")
                 .flatMap(token -> logins.unseal(ATTEMPT, token, PendingSignIn.class))
                 .filter(found -> found.attempt().state().equals(visit.param("state")))
@@ -131,6 +135,7 @@ public final class SignInPage {
                     ? flow.withFewerScopes(pending.attempt())
                     : Optional.empty();
             if (retry.isPresent()) {
+                visit.exchange().setRoutine();
                 sendToIssuer(visit, retry.get(), pending.next());
                 return;
             }
@@ -142,8 +147,7 @@ public final class SignInPage {
             begin(visit, flow.complete(pending.attempt(), visit.required("code")));
             visit.redirect(pending.next());
         } catch (InvalidTokenException e) {
-            visit.exchange().audit().setRefused(e.signIn());
-            throw refused(Reasons.of(e));
+            throw e.answeredBy(refused(Reasons.of(e)));
         }
     }
 

@@ -112,12 +112,10 @@ public final class ApiCalls {
 
     private CapturedResponse run(InternalRequest request, @Nullable OutputStream sink) throws IOException {
         for (int waitedSeconds = 0; ; waitedSeconds++) {
+            request.setWaitsForRateLimits(
+                    waitsForRateLimits && request.getContentLengthLong() == 0 && waitedSeconds < MAX_WAIT_SECONDS);
             CapturedResponse response = sink == null ? request.capture(exchange) : request.stream(exchange, sink);
-            boolean isRepeatable = request.getContentLengthLong() == 0 && response.streamedBytes() == 0;
-            if (!waitsForRateLimits
-                    || !isRepeatable
-                    || !request.wasRateLimited()
-                    || waitedSeconds == MAX_WAIT_SECONDS) {
+            if (!request.mustBeRepeated() || response.streamedBytes() > 0) {
                 return response;
             }
             try {

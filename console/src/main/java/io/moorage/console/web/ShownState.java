@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * Optimistic locking for forms. A form's URL has a digest of the state that the form showed, in the parameter {@code shown}, and its action
  * changes only that state. The version of a resource would not do, because it also changes with the status. A request without
  * the parameter is unconditional.
+ *
+ * <p>The API tests the state within its compare-and-set ({@link io.moorage.api.http.InternalRequest#onlyIf}). Tags, access keys, and deletions
+ * of users, volumes and snapshots are compared just before the write instead. {@code ConsoleConflictsTest} demands a case for each new form.
  */
 @NullMarked
 public final class ShownState {

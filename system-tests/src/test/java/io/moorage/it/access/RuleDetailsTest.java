@@ -252,7 +252,7 @@ class RuleDetailsTest {
         }
         assertThat(lines)
                 .filteredOn(line -> line.contains(volume + "/batch") || line.contains("\"allowed\":false"))
-                .hasSize(12)
+                .hasSize(11)
                 .allSatisfy(line -> {
                     assertThat(line.getBytes(UTF_8)).hasSizeLessThan(2200);
                     assertThat(new ObjectMapper().readTree(line).path("user").asText())

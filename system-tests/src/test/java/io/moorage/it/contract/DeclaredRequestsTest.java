@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  */
 class DeclaredRequestsTest {
     /** One request for each form of each changing operation, in an order in which each gets its status. "~" is the volume. */
-    private static final String EXAMPLES = """
+    static final String EXAMPLES = """
             createVolume 201 /storage/volumes {"name":"w"}
             updateVolume 200 ~ {"quota":"1GB"}
             replaceVolume 200 ~ {"consistency":"strong"}

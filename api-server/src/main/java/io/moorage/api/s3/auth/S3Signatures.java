@@ -2,6 +2,7 @@ package io.moorage.api.s3.auth;
 
 import com.google.common.collect.FluentIterable;
 import io.moorage.api.http.ClientConnection;
+import io.moorage.api.http.HttpExchange;
 import io.moorage.api.s3.auth.SignatureV4Verifier.Authentication;
 import io.moorage.api.s3.auth.SignatureV4Verifier.Signer;
 import io.moorage.api.s3.http.RequestHead;
@@ -54,6 +55,15 @@ public final class S3Signatures {
             claim.verify(signer.key().secret(), signed, pathsOfVersion2(head, address));
             return new Authentication(signer.principal(), SignatureV4Verifier.payloadWithoutSignedChunks(head));
         });
+    }
+
+    /** Makes the audit log count a failed verification as a refusal, also if it has not got as far as an access key. */
+    public static S3Exception audited(HttpExchange http, S3Exception failure) {
+        if (failure.getCause() == null) {
+            // The message may quote the credentials.
+            http.audit().setRefused("the signature is missing or malformed: " + failure.code().code());
+        }
+        return failure;
     }
 
     /** Returns the paths that a signature of Version 4 may cover. */

@@ -10,6 +10,7 @@ import io.moorage.api.s3.http.RequestHead;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.security.FailedLogins;
+import io.moorage.api.security.KeyRefusal;
 import io.moorage.api.security.Principal;
 import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.api.security.token.SessionTokens;
@@ -71,7 +72,21 @@ public final class SignatureV4Verifier {
 
     /** @param sessionPolicy as JSON; "" if there is none */
     record Signer(AccessKey key, Principal user, String sessionPolicy) {
+        /**
+         * To be called once the signature is verified. A suspended user is refused only now, so that the audit log knows who has signed.
+         *
+         * @throws S3Exception InvalidAccessKeyId
+         */
+        AccessKey activeKey() {
+            if (key.user().suspended()) {
+                throw KeyRefusal.suspended(key.id(), unknownKey(key.id()));
+            }
+            return key;
+        }
+
+        /** Like {@link #activeKey}. */
         Principal principal() {
+            activeKey();
             return sessionPolicy.isEmpty() ? user : user.restrictedBy(SessionPolicy.of(sessionPolicy));
         }
     }
@@ -120,37 +135,43 @@ public final class SignatureV4Verifier {
         return guarded(client, claim.credential().accessKeyId(), () -> {
             checkSkew(head, claim.signedAt(), claim.timestamp());
             checkSignedHeaders(head, claim);
-            AccessKey key = signer(
-                            claim.credential().accessKeyId(), head.headers().first(SECURITY_TOKEN))
-                    .key();
+            Signer signer = signer(claim.credential().accessKeyId(), head.headers().first(SECURITY_TOKEN));
             byte[] signingKey =
-                    SignatureV4.signingKey(key.secret(), claim.credential().scope());
+                    SignatureV4.signingKey(signer.key().secret(), claim.credential().scope());
             verifySignature(
                     head,
                     paths,
                     claim,
                     signingKey,
                     List.of(HexFormat.of().formatHex(Hashes.newSha256().digest(body))));
-            return key;
+            return signer.activeKey();
         });
     }
 
     <T> T guarded(ClientConnection client, String accessKeyId, Supplier<T> verification) {
         if (failures.isBlocked(client.address(), accessKeyId)) {
-            throw new S3Exception(
+            throw KeyRefusal.unproven(accessKeyId, new S3Exception(
                             S3ErrorCode.SLOW_DOWN,
                             "Too many requests with a wrong secret for this access key came from this address; wait a minute.")
-                    .header("Retry-After", "60");
+                    .header("Retry-After", "60"));
         }
         try {
             return verification.get();
         } catch (S3Exception e) {
             // An unknown key has no secret to guess, and its clients must keep learning the real cause.
             if (e.code() == S3ErrorCode.SIGNATURE_DOES_NOT_MATCH) {
+                // The answer for a suspended user must not depend on the secret.
+                if (keys.apply(accessKeyId).filter(key -> key.user().suspended()).isPresent()) {
+                    throw KeyRefusal.unproven(accessKeyId, unknownKey(accessKeyId));
+                }
                 failures.add(client.address(), accessKeyId);
             }
-            throw e;
+            throw e.getCause() == null ? KeyRefusal.unproven(accessKeyId, e) : e;
         }
+    }
+
+    private static S3Exception unknownKey(String accessKeyId) {
+        return new S3Exception(S3ErrorCode.INVALID_ACCESS_KEY_ID).with("AWSAccessKeyId", accessKeyId);
     }
 
     /**
@@ -314,7 +335,7 @@ public final class SignatureV4Verifier {
 
     /**
      * @param sessionToken of temporary credentials
-     * @throws S3Exception InvalidAccessKeyId, also for keys of suspended users; InvalidToken, ExpiredToken
+     * @throws S3Exception InvalidAccessKeyId, InvalidToken, ExpiredToken
      */
     Signer signer(String accessKeyId, Optional<String> sessionToken) {
         if (sessionToken.isPresent()) {
@@ -327,10 +348,8 @@ public final class SignatureV4Verifier {
             }
         }
         return keys.apply(accessKeyId)
-                .filter(key -> !key.user().suspended())
                 .map(key -> new Signer(key, Principal.ofKey(key.user(), key.id()), ""))
-                .orElseThrow(
-                        () -> new S3Exception(S3ErrorCode.INVALID_ACCESS_KEY_ID).with("AWSAccessKeyId", accessKeyId));
+                .orElseThrow(() -> unknownKey(accessKeyId));
     }
 
     static S3Exception mismatch(String accessKeyId, String stringToSign, String provided) {

@@ -21,6 +21,7 @@ import io.moorage.crds.BucketTypes.ObjectOwnership;
 import io.moorage.crds.BucketTypes.PublicAccessBlock;
 import io.moorage.crds.BucketTypes.S3Settings;
 import io.moorage.crds.S3SettingsBuilder;
+import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.protocol.v1.Entry;
 import java.io.ByteArrayInputStream;
@@ -120,7 +121,7 @@ public final class AccessControlLists {
                             + " needs an Admin grant, or a bucket policy that allows " + open.action() + ".");
         }
         if (acl.isPublic() && !bucket.acls().orElseThrow().publicObjects()) {
-            changeAcls(bucket, acls -> acls.publicObjects(true));
+            changeAcls(exchange, bucket, acls -> acls.publicObjects(true));
         }
     }
 
@@ -144,8 +145,8 @@ public final class AccessControlLists {
         }
     }
 
-    private void changeAcls(Bucket bucket, Consumer<BucketAclsBuilder> change) {
-        change(bucket, s3 -> {
+    private void changeAcls(S3Exchange exchange, Bucket bucket, Consumer<BucketAclsBuilder> change) {
+        change(exchange, bucket, s3 -> {
             if (s3.acls() == null) {
                 throw new S3Exception(S3ErrorCode.ACCESS_CONTROL_LIST_NOT_SUPPORTED);
             }
@@ -155,12 +156,14 @@ public final class AccessControlLists {
         });
     }
 
-    private void change(Bucket bucket, UnaryOperator<S3Settings> change) {
+    private void change(S3Exchange exchange, Bucket bucket, UnaryOperator<S3Settings> change) {
         volumes.update(
                 bucket.name(),
-                spec -> VolumeSpecBuilder.builder(spec)
-                        .s3(change.apply(Bucket.s3(spec)))
-                        .build(),
+                spec -> {
+                    VolumeSpec changed = VolumeSpecBuilder.builder(spec).s3(change.apply(Bucket.s3(spec))).build();
+                    exchange.http().audit().setChanges(spec, changed);
+                    return changed;
+                },
                 Effect.ON_API_SERVERS);
     }
 
@@ -172,7 +175,7 @@ public final class AccessControlLists {
         Acl acl = read(exchange, parser(Acl.BUCKET_OWNER, bucket.owner()));
         checkSettings(exchange, bucket, acl);
         if (bucket.acls().isPresent()) {
-            changeAcls(bucket, acls -> acls.grants(storedGrants(acl)));
+            changeAcls(exchange, bucket, acls -> acls.grants(storedGrants(acl)));
         }
         exchange.respond(200);
     }
@@ -261,13 +264,13 @@ public final class AccessControlLists {
 
     public void putOwnership(S3Exchange exchange, Bucket bucket) throws IOException {
         String ownership = BucketDocuments.ownership(new ByteArrayInputStream(exchange.document(MAX_DOCUMENT_BYTES)));
-        change(bucket, s3 -> withOwnership(s3, ownership));
+        change(exchange, bucket, s3 -> withOwnership(s3, ownership));
         exchange.respond(200);
     }
 
     /** As with AWS, a bucket without ownership controls accepts ACLs. */
     public void deleteOwnership(S3Exchange exchange, Bucket bucket) {
-        change(bucket, s3 -> withOwnership(s3, ""));
+        change(exchange, bucket, s3 -> withOwnership(s3, ""));
         exchange.respond(204);
     }
 }

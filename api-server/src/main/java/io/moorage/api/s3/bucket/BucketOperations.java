@@ -99,6 +99,8 @@ public final class BucketOperations {
                     registry.find(name).orElseThrow(() -> new S3Exception(S3ErrorCode.OPERATION_ABORTED)),
                     request,
                     lock);
+        } else {
+            exchange.http().audit().setRequested(Map.of("s3", s3, "objectLock", Map.of("enabled", lock)));
         }
         exchange.setHeader("Location", "/" + name);
         exchange.respond(200);

@@ -164,7 +164,9 @@ public final class BucketSettings {
                 spec -> {
                     InternalRequest.conditionOf(exchange.http(), VolumeSpec.class)
                             .ifPresent(check -> check.accept(spec));
-                    return change.apply(spec);
+                    VolumeSpec changed = change.apply(spec);
+                    exchange.http().audit().setChanges(spec, changed);
+                    return changed;
                 },
                 effect);
     }

@@ -69,6 +69,9 @@ public final class BucketNotifications {
                         rule.arn());
             }
         }
+        exchange.http()
+                .audit()
+                .setChanges(Map.of("notifications", notifications.rules(bucket.name())), Map.of("notifications", rules));
         notifications.replace(bucket.name(), rules, exchange.principal());
         exchange.respond(200);
     }

@@ -58,6 +58,8 @@ public final class FormUploads {
                 exchange.rawBody(), exchange.header("Content-Type").orElse(""));
         Principal principal =
                 signatures.verifyForm(form.fields(), exchange.http().client());
+        // The policy of the form may refuse its signer.
+        exchange.http().audit().setSigner(principal.signIn());
         Map<String, String> fields = new TreeMap<>(form.fields());
         fields.replaceAll((name, value) -> value.replace(PostPolicy.FILE_NAME, form.fileName()));
         String key = fields.getOrDefault("key", "");

@@ -3,6 +3,7 @@ package io.moorage.api.s3.sts;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.limits.LimitExceededException;
+import io.moorage.api.s3.auth.S3Signatures;
 import io.moorage.api.s3.auth.SessionPolicy;
 import io.moorage.api.s3.auth.SignatureV4Verifier;
 import io.moorage.api.s3.http.Owner;
@@ -63,7 +64,7 @@ public final class SecurityTokenService {
     /** Requests whose body is being read. */
     private static final int MAX_READING = 64;
 
-    private static final Set<String> ACTIONS = Set.of("AssumeRoleWithWebIdentity", "AssumeRole", "GetCallerIdentity");
+    public static final Set<String> ACTIONS = Set.of("AssumeRoleWithWebIdentity", "AssumeRole", "GetCallerIdentity");
     private static final String VERSION = "2011-06-15";
     private static final Pattern ROLE = Pattern.compile("arn:aws:iam::" + Owner.ACCOUNT + ":role/([a-z0-9.-]{1,253})");
     private static final Pattern SESSION_NAME = Pattern.compile("[A-Za-z0-9_+=,.@-]{2,64}");
@@ -120,6 +121,8 @@ public final class SecurityTokenService {
 
     public void handle(HttpExchange http, RequestHead head, Iterable<String> signedPaths) throws IOException {
         http.setOperation("SecurityTokenService");
+        // A GET issues credentials too.
+        http.audit().setChange();
         http.context().header("x-amzn-RequestId", http.requestId());
         http.context().header("Cache-Control", "no-store");
         try {
@@ -148,8 +151,9 @@ public final class SecurityTokenService {
             http.context().contentType(CONTENT_TYPE);
             http.context().result(response.bytes());
         } catch (LimitExceededException e) {
-            throw new StsException(400, "Throttling", Reasons.of(e))
-                    .header("Retry-After", Long.toString(e.retryAfterSeconds()));
+            StsException throttled = new StsException(400, "Throttling", Reasons.of(e));
+            throttled.setCause(e);
+            throw throttled.header("Retry-After", Long.toString(e.retryAfterSeconds()));
         } catch (S3Exception e) {
             throw StsException.of(e);
         } catch (MoorageException e) {
@@ -187,9 +191,8 @@ public final class SecurityTokenService {
         String sessionName = sessionName(parameters);
         Duration asked = duration(parameters);
         String role = role(parameters);
+        http.audit().setUser(role);
         Identity identity = identity(required(parameters, WEB_IDENTITY_TOKEN));
-        setPrincipal(
-                http, Principal.ANONYMOUS.withCredential("token of " + identity.name() + " by " + identity.issuer()));
         String refusal = "'" + identity.name() + "' may not sign in as '" + role + "': ";
         Principal person;
         try {
@@ -197,16 +200,17 @@ public final class SecurityTokenService {
         } catch (InvalidTokenException e) {
             throw e.answeredBy(StsException.accessDenied(refusal + e.getMessage()));
         }
-        http.audit().setRefused(person.signIn());
-        User user = person.users().stream()
-                .filter(each -> each.name().equals(role))
-                .findFirst()
-                .orElseThrow(() -> StsException.accessDenied(
-                        refusal + "no StorageUser of this name lists it in spec.subjects, or the user is suspended"));
+        Optional<User> found = person.users().stream().filter(each -> each.name().equals(role)).findFirst();
+        if (found.isEmpty()) {
+            String reason = "no StorageUser of this name lists it in spec.subjects, or the user is suspended";
+            http.audit().setRefused(person.signIn(), reason);
+            throw StsException.accessDenied(refusal + reason);
+        }
+        User user = found.get();
         setPrincipal(http, person.actingAs(List.of(user)));
         // A stolen token must not be worth much more than its own lifetime.
         Instant latest = latest(Instant.now().plusSeconds(DEFAULT_SECONDS), identity.expires());
-        IssuedSession issued = issue(user, sessionName, person.signIn(), asked, latest, policy(parameters));
+        IssuedSession issued = issue(http, user, sessionName, person.signIn(), asked, latest, policy(parameters));
         return xml -> {
             xml.text("SubjectFromWebIdentityToken", identity.name());
             xml.text("Provider", identity.issuer());
@@ -218,8 +222,8 @@ public final class SecurityTokenService {
         try {
             return tokens.verify(token);
         } catch (InvalidTokenException e) {
-            throw new StsException(
-                    400, e.isExpired() ? "ExpiredTokenException" : "InvalidIdentityToken", e.getMessage());
+            throw e.answeredBy(new StsException(
+                    400, e.isExpired() ? "ExpiredTokenException" : "InvalidIdentityToken", e.getMessage()));
         }
     }
 
@@ -240,6 +244,7 @@ public final class SecurityTokenService {
         String sessionName = sessionName(parameters);
         Duration asked = duration(parameters);
         String role = role(parameters);
+        http.audit().setUser(role);
         if (!role.equals(key.user().name())) {
             throw StsException.accessDenied(
                     "user '" + key.user().name() + "' can only assume the role of the same name, not '" + role + "'");
@@ -250,6 +255,7 @@ public final class SecurityTokenService {
                     "a session with a policy cannot open another one; sign with the user's access key");
         }
         IssuedSession issued = issue(
+                http,
                 key.user(),
                 sessionName,
                 session.map(Session::signIn).orElseGet(() -> SignIn.of(key)),
@@ -265,6 +271,7 @@ public final class SecurityTokenService {
             RequestHead head,
             Iterable<String> signedPaths,
             byte[] body) {
+        http.setRoutine();
         refuseOthers(parameters);
         AccessKey key = signer(http, head, signedPaths, body);
         Optional<Session> session = session(key, head);
@@ -282,7 +289,12 @@ public final class SecurityTokenService {
     }
 
     private AccessKey signer(HttpExchange http, RequestHead head, Iterable<String> signedPaths, byte[] body) {
-        AccessKey key = signatures.verifySecurityTokenRequest(head, signedPaths, body, http.client());
+        AccessKey key;
+        try {
+            key = signatures.verifySecurityTokenRequest(head, signedPaths, body, http.client());
+        } catch (S3Exception e) {
+            throw S3Signatures.audited(http, e);
+        }
         setPrincipal(
                 http,
                 session(key, head).map(Session::principal).orElseGet(() -> Principal.ofKey(key.user(), key.id())));
@@ -295,7 +307,7 @@ public final class SecurityTokenService {
             try {
                 return sessions.verify(key.id(), token);
             } catch (InvalidTokenException e) {
-                throw new StsException(403, "ExpiredToken", e.getMessage());
+                throw e.answeredBy(new StsException(403, "ExpiredToken", e.getMessage()));
             }
         });
     }
@@ -305,7 +317,7 @@ public final class SecurityTokenService {
         http.setAuthorizer(new Authorizer(principal, Map::of, Authorizer.Policies.NONE));
     }
 
-    private IssuedSession issue(User user, String name, SignIn signIn, Duration asked, Instant latest, String policy) {
+    private IssuedSession issue(HttpExchange http, User user, String name, SignIn signIn, Duration asked, Instant latest, String policy) {
         if (!sessions.canIssue()) {
             throw new StsException(
                     501,
@@ -314,9 +326,12 @@ public final class SecurityTokenService {
         }
         Duration allowed = latest.equals(Instant.MAX) ? asked : Duration.between(Instant.now(), latest);
         try {
-            return sessions.issue(user, name, signIn, asked.compareTo(allowed) < 0 ? asked : allowed, policy);
+            IssuedSession issued = sessions.issue(user, name, signIn, asked.compareTo(allowed) < 0 ? asked : allowed, policy);
+            String restriction = policy.isEmpty() ? "" : " with a session policy";
+            http.audit().setIssued("access key " + issued.session().key().id() + restriction, issued.session().expires());
+            return issued;
         } catch (InvalidTokenException e) {
-            throw StsException.accessDenied(e.getMessage());
+            throw e.answeredBy(StsException.accessDenied(e.getMessage()));
         }
     }
 

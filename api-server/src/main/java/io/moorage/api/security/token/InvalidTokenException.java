@@ -10,8 +10,15 @@ public final class InvalidTokenException extends Exception {
     private final boolean expired;
     private final transient SignIn signIn;
 
+    private final String claimedName;
+
     private InvalidTokenException(String message, boolean expired, SignIn signIn) {
+        this(message, expired, signIn, "");
+    }
+
+    private InvalidTokenException(String message, boolean expired, SignIn signIn, String claimedName) {
         super(message);
+        this.claimedName = claimedName;
         this.expired = expired;
         this.signIn = signIn;
     }
@@ -27,6 +34,16 @@ public final class InvalidTokenException extends Exception {
 
     static InvalidTokenException expired(SignIn signIn, String message) {
         return new InvalidTokenException(message, true, signIn);
+    }
+
+    /** Returns the same refusal for a token that names a person, and does not prove it. */
+    InvalidTokenException claiming(String name) {
+        return new InvalidTokenException(getMessage(), expired, signIn, name);
+    }
+
+    /** Returns whom an unverified token names; "" if that is not known. */
+    public String claimedName() {
+        return claimedName;
     }
 
     /** Returns whose credential was refused; {@link SignIn#NONE} if that is not known. */

@@ -162,6 +162,21 @@ public final class TokenVerifier {
             return user(issuer.get(), claims);
         } catch (ParseException e) {
             throw InvalidTokenException.invalid("the token is not a signed JWT, or one of its claims has a wrong type");
+        } catch (InvalidTokenException e) {
+            throw e.claiming(claimedName(token));
+        }
+    }
+
+    /** Returns the name in a token without verifying it; "" if it has none. */
+    private String claimedName(String token) {
+        try {
+            JWTClaimsSet claims = SignedJWT.parse(token).getJWTClaimsSet();
+            Optional<OidcIssuer> issuer = issuer(configured.get(), claims);
+            return NestedClaims.find(claims, issuer.map(OidcIssuer::usernameClaim).orElse("sub")) instanceof String name
+                    ? issuer.map(OidcIssuer::prefix).orElse("") + name
+                    : "";
+        } catch (ParseException e) {
+            return "";
         }
     }
 

@@ -1,0 +1,100 @@
+package io.moorage.api.http;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.NullNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes a change of settings for the audit log, as {@code {"clusterRole": {"from": "Viewer", "to": "Admin"}}}. The names of nested
+ * fields are joined by dots. "from" is missing if the former value is not known, and null stands for a field that is not set.
+ *
+ * <p>Only numbers, switches and the fields in {@link #PLAIN} show their values. All others show "...", so a new field is safe by default.
+ * URLs hold tokens, a policy may hold a secret Referer, and the prefix of a rule may be a name in an encrypted volume.
+ */
+@NullMarked
+final class AuditedChanges {
+    private static final Set<String> PLAIN = Set.of(
+            "name", "clusterRole", "grants", "subjects", "log.level", "maintenance", "node", "lost", "format", "size", "consistency",
+            "compression", "erasureCoding", "versioning", "historyWindow", "role", "deletionPolicy", "cloneFrom.volume",
+            "cloneFrom.snapshot", "cloneFrom.at", "replicateTo.site", "replicateTo.volume", "objectLock.defaultRetention.mode",
+            "s3.owner", "s3.acls.grants");
+
+    /** The names in these maps are the user's text, and have no limit. */
+    private static final Set<String> MAPS = Set.of("labels", "s3.tags");
+
+    private static final int MAX_VALUE_CHARS = 2048;
+
+    private final ObjectNode changes = HttpExchange.JSON.createObjectNode();
+    private final boolean knowsFormer;
+    private final boolean isPartial;
+
+    private AuditedChanges(boolean knowsFormer, boolean isPartial) {
+        this.knowsFormer = knowsFormer;
+        this.isPartial = isPartial;
+    }
+
+    /**
+     * Compares two records or JSON objects.
+     *
+     * @param isPartial whether a field that {@code after} lacks has kept its value
+     */
+    static ObjectNode between(@Nullable Object before, Object after, boolean isPartial) {
+        AuditedChanges result = new AuditedChanges(before != null, isPartial);
+        result.compareFields("", tree(before), tree(after));
+        return result.changes;
+    }
+
+    private static JsonNode tree(@Nullable Object settings) {
+        return settings == null ? NullNode.instance : HttpExchange.JSON.valueToTree(settings);
+    }
+
+    private void compareFields(String prefix, JsonNode before, JsonNode after) {
+        Set<String> names = new LinkedHashSet<>();
+        after.fieldNames().forEachRemaining(names::add);
+        before.fieldNames().forEachRemaining(names::add);
+        for (String name : names) {
+            if (after.hasNonNull(name) || !isPartial) {
+                compare(prefix + name, valueOf(before, name), valueOf(after, name));
+            }
+        }
+    }
+
+    private static JsonNode valueOf(JsonNode parent, String name) {
+        return parent.hasNonNull(name) ? parent.get(name) : NullNode.instance;
+    }
+
+    private void compare(String path, JsonNode before, JsonNode after) {
+        // Nodes of the same number differ by their Java type.
+        if (before.equals(after) || (before.isNumber() && before.asText().equals(after.asText()))) {
+            return;
+        }
+        int count = changes.size();
+        if ((before.isObject() || after.isObject()) && !MAPS.contains(path)) {
+            compareFields(path + ".", before, after);
+            // An empty object may be a setting by itself.
+            if (changes.size() > count || (before.isObject() && after.isObject())) {
+                return;
+            }
+        }
+        ObjectNode change = changes.putObject(path);
+        if (knowsFormer) {
+            change.set("from", shown(path, before));
+        }
+        change.set("to", shown(path, after));
+    }
+
+    private static JsonNode shown(String path, JsonNode value) {
+        if (value.isNull() || value.isNumber() || value.isBoolean() || (value.isContainerNode() && value.isEmpty())) {
+            return value;
+        }
+        String text = PLAIN.contains(path) ? value.toString() : "";
+        return text.isEmpty() || text.length() > MAX_VALUE_CHARS
+                ? TextNode.valueOf(text.substring(0, Math.min(text.length(), MAX_VALUE_CHARS)) + "...")
+                : value;
+    }
+}
