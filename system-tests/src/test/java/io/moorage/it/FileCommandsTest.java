@@ -1,6 +1,7 @@
 package io.moorage.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
@@ -13,6 +14,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,6 +33,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -303,6 +307,42 @@ class FileCommandsTest {
         assertThat(places.read(at("V/"))).containsAllEntriesOf(before);
         Files.delete(broken);
         assertThat(expect(0, "sync --delete --max-delete=6 L/e V/")).contains("deleted " + at("V/d/a"));
+    }
+
+    @Test
+    void maxDeleteCountsAllArgumentsOfRm() throws IOException {
+        Map<String, String> before = state();
+        assertThat(expect(2, "rm -rf --max-delete=3 V/d V/f W/f V/none")).contains("--max-delete is 3, but ");
+        assertThat(expect(2, "rm --max-delete=1 V/f W/f")).contains("--max-delete is 1, but 2 ");
+        assertThat(expect(2, "rm --max-delete=-1 V/f")).contains("it must be 0 or more");
+        assertThat(state()).isEqualTo(before);
+        expect(0, "rm -f --max-delete=2 V/f V/f W/f V/none");
+        assertThat(state()).doesNotContainKeys("V/f", "W/f").hasSize(before.size() - 2);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aReplacedFileKeepsItsAcl() throws Exception {
+        for (String file : List.of("L/d/a", "L/e/a")) {
+            Files.setAttribute(Path.of(at(file)), "unix:mode", 0640);
+        }
+        acl("setfacl", "--modify=group::---,user:4711:r--", at("L/d/a"));
+        acl("setfacl", "--default", "--modify=user:4711:rw-", at("L/e"));
+        String before = acl("getfacl", at("L/d/a"), at("L/e/a"));
+        expect(0, "sync V/ L/");
+        assertThat(places.read(at("L/"))).isEqualTo(places.read(at("V/")));
+        assertThat(acl("getfacl", at("L/d/a"), at("L/e/a"))).isEqualTo(before);
+    }
+
+    private static String acl(String program, String... arguments) throws Exception {
+        Path tool = Path.of("/usr/bin", program);
+        assumeTrue(Files.isExecutable(tool), "there is no " + tool);
+        ProcessBuilder command = new ProcessBuilder(tool.toString()).redirectErrorStream(true);
+        command.command().addAll(List.of(arguments));
+        Process process = command.start();
+        String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(process.waitFor()).as(said).isZero();
+        return said;
     }
 
     @Test

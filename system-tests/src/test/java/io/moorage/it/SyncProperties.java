@@ -106,6 +106,7 @@ class SyncProperties {
                 nestedStores(source, target, copy);
                 if (!CommandPlaces.isLocal(target)) {
                     refuses(2, source, target, List.of("rm", "-r", target, "--exclude=" + target + "kept"));
+                    refuses(2, source, target, List.of("rm", "-r", target, "--max-delete=1"));
                     assertThat(places.expect(0, "rm", "-r", target, "--exclude=kept", "--exclude=*.idle"))
                             .contains("'*.idle' matches nothing");
                     assertThat(places.read(target)).containsOnlyKeys("kept");

@@ -233,6 +233,13 @@ class SyncedFilesProperties {
                                 .exitCode())
                         .isNotZero();
                 assertThat(admin.read(good)).isEqualTo(before);
+                if (!CommandPlaces.isLocal(good)) {
+                    String name = lost.replace("team/copy/", "");
+                    assertThat(member.run(List.of("cp", "-f", "--timeout=0", damaged + name, good + name))
+                                    .exitCode())
+                            .isNotZero();
+                    assertThat(admin.read(good)).isEqualTo(before);
+                }
             }
         }
 

@@ -4,9 +4,11 @@ import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
+import io.moorage.cli.files.PlanCheck;
 import io.moorage.cli.files.RemoteCopy;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
+import io.moorage.cli.files.SharedBytes;
 import io.moorage.cli.files.TargetChecks;
 import io.moorage.cli.files.TransferRun;
 import io.moorage.cli.files.TreeSync;
@@ -47,6 +49,12 @@ public final class ChangeCommands {
                 description = "ignore names that do not exist; allow to empty a whole volume")
         private boolean force;
 
+        @Option(
+                names = "--max-delete",
+                paramLabel = "N",
+                description = "change nothing if more than N files and directories would be removed")
+        private Long maxDelete;
+
         @Mixin
         private SelectionOptions selection;
 
@@ -57,8 +65,9 @@ public final class ChangeCommands {
             // Before anything is removed.
             paths.forEach(this::check);
             TransferRun.Choices choices = selection.choices(recursive);
+            long max = PlanCheck.maxDeletions(maxDelete);
             MoorageApi api = session.client();
-            boolean isSelective = choices.isDryRun() || !choices.excludes().isEmpty();
+            boolean isSelective = choices.isDryRun() || !choices.excludes().isEmpty() || maxDelete != null;
             boolean checksFirst = isSelective || paths.size() > 1;
             if (checksFirst) {
                 // A name that cannot be listed will probably be refused, so it goes first.
@@ -69,7 +78,7 @@ public final class ChangeCommands {
                 paths.addAll(0, hidden);
             }
             if (isSelective) {
-                return removeSelected(paths, choices);
+                return removeSelected(paths, choices, max);
             }
             long removed = 0;
             for (RemotePath path : paths) {
@@ -117,7 +126,7 @@ public final class ChangeCommands {
             }
         }
 
-        private ExitCode removeSelected(List<RemotePath> paths, TransferRun.Choices choices) throws IOException {
+        private ExitCode removeSelected(List<RemotePath> paths, TransferRun.Choices choices, long max) throws IOException {
             try (TransferRun run = new TransferRun(session, "rm", "removed", choices)) {
                 session.interruption()
                         .leaves(() -> "removed "
@@ -144,20 +153,27 @@ public final class ChangeCommands {
                                 && !choices.excludes().covers(path.name())
                                 && !isExcluded(path, paths, choices))
                         .filter(path -> tops.stream().noneMatch(top -> isIn(path, top)))
+                        .filter(path -> maxDelete == null || mayExist(run, path))
+                        .distinct()
                         .toList();
-                TreeSync.runAll(
-                        run,
-                        tops.stream()
-                                .map(top -> TreeSync.ofRemoval(
-                                        run, top, below -> isExcluded(top.child(below), paths, choices)))
-                                .toList(),
-                        () -> files.forEach(file -> removeFile(run, file)));
+                List<TreeSync> trees = tops.stream()
+                        .map(top -> TreeSync.ofRemoval(run, top, below -> isExcluded(top.child(below), paths, choices)))
+                        .toList();
+                TreeSync.runAll(run, trees, () -> {
+                    long inTrees = trees.stream().mapToLong(TreeSync::plannedDeletions).sum();
+                    PlanCheck.checkCount(inTrees + files.size(), max, String.join(", ", places));
+                    files.forEach(file -> removeFile(run, file));
+                });
                 if (choices.isDryRun()) {
                     return run.finish(Map.of("removed", 0));
                 }
                 printRemoved(run.transfers().deleted());
                 return run.transfers().exitCode();
             }
+        }
+
+        private static boolean mayExist(TransferRun run, RemotePath file) {
+            return !TargetChecks.holds(() -> new RemoteFiles(run.api()).find(file).isEmpty());
         }
 
         private static boolean isIn(RemotePath entry, RemotePath directory) {
@@ -252,6 +268,9 @@ public final class ChangeCommands {
             Ends ends = resolve(api, source, target, recursive);
             boolean isAtomic = source.volume().equals(target.volume())
                     && choices.excludes().isEmpty();
+            if (force && !ends.source.isDirectory() && source.volume().equals(target.volume())) {
+                SharedBytes.checkReplacement(api, ends.source, ends.target, session::warn);
+            }
             if (isAtomic && !choices.isDryRun()) {
                 return send(ends, () -> source.files(api).copy(ends.source.key(), ends.target.key(), force));
             }

@@ -90,10 +90,11 @@ public final class PutCommand extends CliCommand {
                     run,
                     options.skipExisting
                             ? new LostFiles(
-                                    run,
+                                    run.api(),
                                     placed.stream()
                                             .map(UploadSources.Placed::target)
-                                            .toList())
+                                            .toList(),
+                                    run::warn)
                             : null,
                     owners);
             collected.excluded().forEach(run::addExcluded);

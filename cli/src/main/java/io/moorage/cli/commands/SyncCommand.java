@@ -4,6 +4,7 @@ import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.LocalSide;
+import io.moorage.cli.files.PlanCheck;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.SyncSide;
@@ -71,11 +72,8 @@ public final class SyncCommand extends CliCommand {
             throw Failure.usage((allowEmptySource ? "--allow-empty-source" : "--max-delete")
                     + " applies to --delete; add that, or omit it");
         }
-        if (maxDelete != null && maxDelete < 0) {
-            throw Failure.usage("--max-delete is " + maxDelete + "; it must be 0 or more");
-        }
         TreeSync.Deletion deletion =
-                new TreeSync.Deletion(delete, allowEmptySource, maxDelete == null ? Long.MAX_VALUE : maxDelete);
+                new TreeSync.Deletion(delete, allowEmptySource, PlanCheck.maxDeletions(maxDelete));
         RemotePath from = isRemote(source) ? RemotePath.parseSource(source, session) : null;
         RemotePath to = isRemote(target) ? RemotePath.parse(target).directory() : null;
         if (from == null && to == null) {

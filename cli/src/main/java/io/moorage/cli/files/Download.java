@@ -4,6 +4,7 @@ import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.mount.linux.PosixAcls;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.PosixMetadata;
 import io.moorage.sdk.MoorageApi;
@@ -16,7 +17,6 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -26,6 +26,7 @@ import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
@@ -37,6 +38,7 @@ import java.util.stream.Stream;
  */
 public final class Download {
     private static final int BUFFER_BYTES = 128 << 10;
+    private static final Set<PosixFilePermission> GROUP_BITS = PosixFilePermissions.fromString("---rwx---");
 
     private final MoorageApi api;
     private final RemoteFiles remote;
@@ -172,13 +174,17 @@ public final class Download {
         if (Files.isRegularFile(target)) {
             PosixFileAttributes former = Files.readAttributes(target, PosixFileAttributes.class);
             permissions = new HashSet<>(former.permissions());
-            if (!Files.getAttribute(target, "unix:gid").equals(Files.getAttribute(part, "unix:gid"))) {
-                try {
+            try {
+                if (!Files.getAttribute(target, "unix:gid").equals(Files.getAttribute(part, "unix:gid"))) {
                     Files.setAttribute(part, "posix:group", former.group());
-                } catch (FileSystemException e) {
-                    // The rights of the former group must not pass to another one.
-                    permissions.removeAll(PosixFilePermissions.fromString("---rwx---"));
                 }
+                // With an ACL, these bits are its mask, and not the rights of the group.
+                if (!Collections.disjoint(permissions, GROUP_BITS)) {
+                    PosixAcls.copy(target, part);
+                }
+            } catch (IOException e) {
+                // The rights of the former group or ACL must not pass to other users.
+                permissions.removeAll(GROUP_BITS);
             }
         } else if (permissions == null) {
             permissions = TemporaryFiles.defaultPermissions(target.getParent());

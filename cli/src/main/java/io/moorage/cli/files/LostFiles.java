@@ -3,6 +3,7 @@ package io.moorage.cli.files;
 import com.google.common.base.Strings;
 import com.google.common.base.Suppliers;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.CheckReport;
 import java.util.Comparator;
@@ -25,11 +26,8 @@ public final class LostFiles {
     private final Supplier<Set<String>> keys;
 
     /** All paths must be in one volume. */
-    public LostFiles(TransferRun run, List<RemotePath> tops) {
-        this(
-                tops,
-                after -> run.api().volumes().unreadable(tops.get(0).volume(), commonDirectory(tops), after),
-                run::warn);
+    public LostFiles(MoorageApi api, List<RemotePath> tops, Consumer<String> warn) {
+        this(tops, after -> api.volumes().unreadable(tops.get(0).volume(), commonDirectory(tops), after), warn);
     }
 
     LostFiles(List<RemotePath> tops, Function<String, CheckReport.Unreadable> pageAfter, Consumer<String> warn) {

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** Refuses a command whose plans suggest a mistake in its arguments, before anything is changed. */
 @NullMarked
@@ -53,13 +54,26 @@ public final class PlanCheck {
         }
     }
 
-    private static void checkDeletions(TransferRun run, SyncPlan plan) {
-        TreeSync.Deletion deletion = plan.deletion;
-        if (plan.surplus.size() > deletion.max()) {
-            throw Failure.usage("--max-delete is " + deletion.max() + ", but " + plan.surplus.size()
-                    + " of the files and directories in " + plan.target().show("")
+    /** Returns the limit that the option --max-delete sets, which is null if it is not given. */
+    public static long maxDeletions(@Nullable Long option) {
+        if (option != null && option < 0) {
+            throw Failure.usage("--max-delete is " + option + "; it must be 0 or more");
+        }
+        return option == null ? Long.MAX_VALUE : option;
+    }
+
+    /** Refuses more deletions than --max-delete allows. */
+    public static void checkCount(long deletions, long max, String place) {
+        if (deletions > max) {
+            throw Failure.usage("--max-delete is " + max + ", but " + deletions
+                    + " of the files and directories in " + place
                     + " would be deleted. Nothing was changed; list them with --dry-run and without --max-delete");
         }
+    }
+
+    private static void checkDeletions(TransferRun run, SyncPlan plan) {
+        TreeSync.Deletion deletion = plan.deletion;
+        checkCount(plan.surplus.size(), deletion.max(), plan.target().show(""));
         Optional<String> empty = plan.emptySources.finish();
         // An unreadable directory looks empty too, but its failure prevents all deletions.
         if (empty.isEmpty() || deletion.allowsEmptySource() || run.transfers().exitCode() != ExitCode.DONE) {

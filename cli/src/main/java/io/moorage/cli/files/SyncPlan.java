@@ -248,9 +248,7 @@ final class SyncPlan {
                 run.transfers()
                         .addFailure(
                                 volume.show(from.path()),
-                                Failure.of(
-                                        ExitCode.FAILED,
-                                        "not copied, because its bytes cannot be read; restore it, or exclude it"));
+                                Failure.of(ExitCode.FAILED, SharedBytes.REFUSAL + ", or exclude it"));
                 return;
             }
         }

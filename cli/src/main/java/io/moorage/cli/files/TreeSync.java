@@ -140,6 +140,11 @@ public final class TreeSync {
                 Optional.empty());
     }
 
+    /** Returns how many entries the plan deletes, once {@link #runAll} has made it. */
+    public long plannedDeletions() {
+        return planned.surplus.size();
+    }
+
     /** Failures of single files are recorded in the {@link Transfers}. */
     public void run() throws IOException {
         runAll(run, List.of(this), () -> {});

@@ -6,8 +6,8 @@ import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.UncheckedExecutionException;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.PosixMetadata;
-import io.moorage.protocol.StoreLimits;
 import io.moorage.sdk.FilesClient;
+import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.WriteOptions;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.FileInfo;
@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class VolumeSide implements SyncSide {
     private static final int PAGE = 1000;
 
+    private final MoorageApi api;
     private final RemotePath top;
     private final FilesClient files;
     private final OwnershipUpload owners;
@@ -40,8 +41,9 @@ public final class VolumeSide implements SyncSide {
     }
 
     private VolumeSide(TransferRun run, RemotePath directory, FilesClient files, OwnershipUpload owners) {
+        this.api = run.api();
         this.top = directory.directory();
-        this.lost = new LostFiles(run, List.of(top));
+        this.lost = new LostFiles(api, List.of(top), run::warn);
         this.files = files;
         this.owners = owners;
     }
@@ -69,26 +71,8 @@ public final class VolumeSide implements SyncSide {
         return lost.contains(item.info().key());
     }
 
-    /** A copy inside a volume shares the bytes without reading them, so it would succeed for a lost file, and replace a good one. */
     boolean wouldShareLostBytes(TreeItem item, VolumeSide target, boolean replaces) {
-        if (item.size() == 0 || !top.volume().equals(target.top.volume())) {
-            return false;
-        }
-        if (top.state().isEmpty() && !top.key().startsWith(".snapshot/")) {
-            return isLost(item);
-        }
-        // The list of lost files does not cover earlier states. The server reads small files itself.
-        try {
-            if (replaces && item.size() > StoreLimits.MAX_INLINE_BYTES) {
-                checkReadable(item);
-            }
-            return false;
-        } catch (IOException e) {
-            return true;
-        } catch (ApiException e) {
-            // A file with a customer's key is refused, but can be copied.
-            return e.status() / 100 != 4;
-        }
+        return top.volume().equals(target.top.volume()) && SharedBytes.areLost(api, lost, top, item.info(), replaces);
     }
 
     @Override

@@ -88,6 +88,12 @@ final class Libc {
 
     static native int statfs(byte[] path, byte[] result);
 
+    static native long getxattr(byte[] path, byte[] name, byte[] value, long length);
+
+    static native int setxattr(byte[] path, byte[] name, byte[] value, long length, int flags);
+
+    static native int removexattr(byte[] path, byte[] name);
+
     static native int socket(int domain, int type, int protocol);
 
     static native int socketpair(int domain, int type, int protocol, int[] descriptors);
