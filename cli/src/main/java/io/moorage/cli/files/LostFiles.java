@@ -2,6 +2,7 @@ package io.moorage.cli.files;
 
 import com.google.common.base.Strings;
 import com.google.common.base.Suppliers;
+import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;
@@ -10,6 +11,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -32,6 +34,11 @@ public final class LostFiles {
 
     LostFiles(List<RemotePath> tops, Function<String, CheckReport.Unreadable> pageAfter, Consumer<String> warn) {
         this.keys = Suppliers.memoize(() -> list(tops, pageAfter, warn));
+    }
+
+    /** Begins to fetch the list in the background. If that fails, the first lookup tries again, and throws. */
+    void prefetch() {
+        DaemonThreads.named("lost-files").newThread(new FutureTask<>(keys::get)).start();
     }
 
     boolean contains(String key) {

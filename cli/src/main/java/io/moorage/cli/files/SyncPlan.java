@@ -128,6 +128,9 @@ final class SyncPlan {
                     .ifPresent(data -> run.warn(local.show("") + " is in Moorage's own directory " + data
                             + ", so its copy may hold keys, and is no usable backup"));
         }
+        if (kind == Kind.SYNC && target() instanceof VolumeSide volume) {
+            volume.prefetchLost();
+        }
         PeekingIterator<TreeItem> sources = Iterators.peekingIterator(
                 kind == Kind.REMOVE ? Collections.<TreeItem>emptyIterator() : source().list());
         PeekingIterator<TreeItem> targets = Iterators.peekingIterator(

@@ -67,6 +67,10 @@ public final class VolumeSide implements SyncSide {
         return top.child(path);
     }
 
+    void prefetchLost() {
+        lost.prefetch();
+    }
+
     boolean isLost(TreeItem item) {
         return lost.contains(item.info().key());
     }

@@ -61,10 +61,21 @@ public final class Wire {
     }
 
     private static final class InstantReader extends JsonDeserializer<Instant> {
+        private record Parsed(String text, Instant time) {}
+
+        /** Parsing is slow in a new JVM, and the entries of a listing mostly repeat the time before. */
+        private volatile Parsed last = new Parsed(Instant.EPOCH.toString(), Instant.EPOCH);
+
         @Override
         public Instant deserialize(JsonParser parser, DeserializationContext context) throws IOException {
             try {
-                return Instant.parse(parser.getText());
+                Parsed known = last;
+                String text = parser.getText();
+                if (!known.text.equals(text)) {
+                    known = new Parsed(text, Instant.parse(text));
+                    last = known;
+                }
+                return known.time;
             } catch (DateTimeParseException e) {
                 throw context.weirdStringException(parser.getText(), Instant.class, "it is not a time in UTC");
             }
