@@ -1455,7 +1455,7 @@ components:
       type: object
       properties:
         name: {type: string}
-        url: {type: string}
+        url: {type: string, description: 'Only its scheme, host and port, unless the sender may delete the webhook'}
         prefix: {type: string}
         format: {type: string}
         owners: {type: array, items: {type: string}}

@@ -10,9 +10,8 @@
   <logger name="io.grpc" level="WARN"/>
   <logger name="io.netty" level="WARN"/>
   <logger name="org.eclipse.jetty" level="WARN"/>
-  <!-- Would write the bodies of webhooks, which are stored data, when the root level is DEBUG. -->
-  <logger name="org.apache.hc.client5.http.wire" level="OFF"/>
-  <logger name="org.apache.hc.client5.http.headers" level="OFF"/>
+  <!-- Would write the URLs of webhooks, which are secrets, and their bodies when the root level is DEBUG. -->
+  <logger name="org.apache.hc" level="INFO"/>
   <!-- Warns at each start that our resources have a beta version. -->
   <logger name="io.fabric8.kubernetes.client.dsl.internal.VersionUsageUtils" level="ERROR"/>
   <root level="INFO">

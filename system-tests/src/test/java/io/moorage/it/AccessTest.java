@@ -220,14 +220,14 @@ class AccessTest {
     }
 
     @Test
-    void debugLogHasNoBodiesOfWebhooks() {
+    void debugLogHasNoUrlsOrBodiesOfWebhooks() {
         Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         Level level = root.getLevel();
         root.setLevel(Level.DEBUG);
         try {
-            assertThat(LoggerFactory.getLogger("org.apache.hc.client5.http.wire")
-                            .isDebugEnabled())
-                    .isFalse();
+            assertThat(List.of("wire", "headers", "impl.classic.MainClientExec"))
+                    .noneMatch(name -> LoggerFactory.getLogger("org.apache.hc.client5.http." + name)
+                            .isDebugEnabled());
         } finally {
             root.setLevel(level);
         }

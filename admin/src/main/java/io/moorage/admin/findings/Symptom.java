@@ -1,6 +1,7 @@
 package io.moorage.admin.findings;
 
 import io.moorage.protocol.Reason;
+import io.moorage.protocol.UrlSecrets;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -14,6 +15,10 @@ import org.jspecify.annotations.NullMarked;
 public record Symptom(FindingKind kind, String reason, String resource, String message) {
     /** Stands for the StorageCluster, whose name most observers do not know. */
     public static final String CLUSTER = "StorageCluster";
+
+    public Symptom {
+        message = UrlSecrets.hide(message);
+    }
 
     /** Returns the resource of a volume. */
     public static String volume(String name) {

@@ -6,6 +6,7 @@ import io.moorage.admin.jobs.JobKindLabels;
 import io.moorage.admin.jobs.JobText;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.protocol.UrlSecrets;
 import io.moorage.protocol.v1.JobList;
 import io.moorage.protocol.v1.JobStatus;
 import io.moorage.sdk.model.JobInfo;
@@ -77,15 +78,15 @@ public final class JobsApi {
                                 job.getOwner().getKind(), job.getOwner().getName())
                         : null,
                 JobText.state(job.getState()),
-                job.getWhat(),
-                job.getWhy(),
-                Strings.emptyToNull(job.getWaitsFor()),
+                UrlSecrets.hide(job.getWhat()),
+                UrlSecrets.hide(job.getWhy()),
+                Strings.emptyToNull(UrlSecrets.hide(job.getWaitsFor())),
                 unsigned(job.getDoneBytes()),
                 job.hasLeftBytes() ? unsigned(job.getLeftBytes()) : null,
                 unsigned(job.getBytesPerSecond()),
                 job.hasSecondsLeft() ? unsigned(job.getSecondsLeft()) : null,
                 time(job.getStartedMs()),
-                Strings.emptyToNull(job.getError()),
+                Strings.emptyToNull(UrlSecrets.hide(job.getError())),
                 Integer.toUnsignedLong(job.getFailures()),
                 time(job.getFailingSinceMs()));
     }

@@ -5,6 +5,7 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.kv.ChangeJson;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.UrlSecrets;
 import io.moorage.protocol.http.BoundedClient;
 import io.moorage.protocol.http.BoundedRequest;
 import io.moorage.protocol.http.BoundedRequest.Body;
@@ -90,7 +91,7 @@ final class WebhookSender implements AutoCloseable {
                     .sendForStatus();
             return status >= 200 && status < 300 ? "" : "the receiver answered with status " + status;
         } catch (IOException e) {
-            return "cannot reach the receiver: " + Reasons.of(e);
+            return "cannot reach the receiver: " + UrlSecrets.hideTarget(URI.create(receiver.url()), Reasons.of(e));
         }
     }
 

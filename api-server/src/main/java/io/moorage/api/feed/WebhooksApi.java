@@ -4,15 +4,16 @@ import io.moorage.api.config.IpRange;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.kv.ChangeJson;
-import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.api.security.Principal;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.SystemRecords.Versioned;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.kv.Position;
 import io.moorage.protocol.KeyPrefixes;
+import io.moorage.protocol.UrlSecrets;
 import io.moorage.sdk.model.Items;
 import io.moorage.sdk.model.WebhookInfo;
 import java.io.IOException;
@@ -75,7 +76,7 @@ public final class WebhooksApi {
             throw new Problem(
                     409, "already-exists", "a webhook of this name exists already; delete it, or choose another name");
         }
-        exchange.json(201, json(CursorsApi.name(exchange), webhook, Webhook.Progress.NONE));
+        exchange.json(201, json(exchange, CursorsApi.name(exchange), webhook, Webhook.Progress.NONE));
     }
 
     public void list(HttpExchange exchange) throws IOException {
@@ -85,6 +86,7 @@ public final class WebhooksApi {
                 new Items<>(webhooks.all(prefix).entrySet().stream()
                         .filter(webhook -> maySee(exchange, webhook.getValue()))
                         .map(webhook -> json(
+                                exchange,
                                 webhook.getKey().substring(prefix.length()),
                                 webhook.getValue(),
                                 progress(webhook.getKey())))
@@ -93,14 +95,14 @@ public final class WebhooksApi {
 
     public void get(HttpExchange exchange) throws IOException {
         String name = recordName(exchange);
-        exchange.json(200, json(CursorsApi.name(exchange), find(exchange), progress(name)));
+        exchange.json(200, json(exchange, CursorsApi.name(exchange), find(exchange), progress(name)));
     }
 
     public void delete(HttpExchange exchange) throws IOException {
         String name = recordName(exchange);
         Webhook webhook = find(exchange);
-        if (!webhook.belongsTo(exchange.authorizer().principal())) {
-            exchange.authorizer().check(Permission.MANAGE, Scope.below(exchange.pathParam("volume"), webhook.prefix()));
+        if (!isOwn(exchange, webhook)) {
+            exchange.authorizer().check(Permission.MANAGE, scope(exchange, webhook));
         }
         webhooks.delete(name);
         progress.delete(name);
@@ -117,11 +119,20 @@ public final class WebhooksApi {
 
     /** Owners and administrators also see a webhook that a policy has paused, and so the reason. */
     private static boolean maySee(HttpExchange exchange, Webhook webhook) {
-        Scope scope = Scope.below(exchange.pathParam("volume"), webhook.prefix());
-        Authorizer authorizer = exchange.authorizer();
-        return authorizer.allows(Permission.READ, scope)
-                || authorizer.allows(Permission.MANAGE, scope)
-                || authorizer.principal().sessionPolicy().isEmpty() && webhook.belongsTo(authorizer.principal());
+        return exchange.authorizer().allows(Permission.READ, scope(exchange, webhook)) || mayChange(exchange, webhook);
+    }
+
+    private static boolean mayChange(HttpExchange exchange, Webhook webhook) {
+        return isOwn(exchange, webhook) || exchange.authorizer().allows(Permission.MANAGE, scope(exchange, webhook));
+    }
+
+    private static boolean isOwn(HttpExchange exchange, Webhook webhook) {
+        Principal sender = exchange.authorizer().principal();
+        return sender.sessionPolicy().isEmpty() && webhook.belongsTo(sender);
+    }
+
+    private static Scope scope(HttpExchange exchange, Webhook webhook) {
+        return Scope.below(exchange.pathParam("volume"), webhook.prefix());
     }
 
     private Webhook.Progress progress(String name) {
@@ -151,7 +162,8 @@ public final class WebhooksApi {
         } catch (IllegalArgumentException e) {
             // Reported below.
         }
-        throw Problem.invalid("url '" + url + "' must be http://… or https://…, without user information");
+        // The value is a secret, and refusals are logged.
+        throw Problem.invalid("url must be http://… or https://…, without user information");
     }
 
     /** Refuses hosts early. {@link WebhookSender} checks them again, because DNS may change. */
@@ -173,10 +185,12 @@ public final class WebhooksApi {
         return volumes.findVisible(exchange, exchange.pathParam("volume"));
     }
 
-    private static WebhookInfo json(String name, Webhook webhook, Webhook.Progress progress) {
+    /** The URL of a receiver often is its credential. A notification has the ARN of its target in that place. */
+    private static WebhookInfo json(HttpExchange exchange, String name, Webhook webhook, Webhook.Progress progress) {
+        boolean showsUrl = !webhook.rules().isEmpty() || mayChange(exchange, webhook);
         return new WebhookInfo(
                 name,
-                webhook.url(),
+                showsUrl ? webhook.url() : UrlSecrets.origin(URI.create(webhook.url())),
                 webhook.prefix(),
                 webhook.format(),
                 webhook.owners(),

@@ -27,6 +27,7 @@ import io.moorage.crds.StorageClusterStatusBuilder;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeStatus;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.UrlSecrets;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.sdk.model.ClusterState;
 import io.moorage.sdk.model.ClusterState.ClusterCondition;
@@ -236,7 +237,7 @@ final class KubernetesResources implements ResourceAccess {
                         .map(each -> new BackupSchedule(
                                 each.getMetadata().getName(),
                                 each.getSpec().schedule(),
-                                each.getSpec().repository().url(),
+                                UrlSecrets.hide(each.getSpec().repository().url()),
                                 each.getSpec().suspend(),
                                 each.getStatus() == null
                                         ? null
@@ -273,7 +274,7 @@ final class KubernetesResources implements ResourceAccess {
                 .findFirst();
         return new BackupRun(
                 backup.getMetadata().getName(),
-                backup.getSpec().repository().url(),
+                UrlSecrets.hide(backup.getSpec().repository().url()),
                 status.map(Backup.BackupStatus::backupId).isPresent(),
                 ready.map(Condition::getReason).orElse("Pending"),
                 ready.map(Condition::getMessage).orElse(""),

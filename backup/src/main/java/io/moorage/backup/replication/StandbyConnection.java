@@ -72,7 +72,7 @@ public final class StandbyConnection implements StandbyTarget.Transport {
                 .trusting(credentials.getOrDefault(Credential.CA_CERTIFICATES, ""))
                 .withRemedy("check the Secret of the site");
         this.http = CLIENTS.get(site, key -> new ApiClient(() -> key, SETTINGS));
-        this.authority = URI.create(site.url()).getAuthority();
+        this.authority = URI.create(site.url()).getAuthority().replaceFirst(".*@", "");
         this.path = "/storage/volumes/" + volume + "/replication";
     }
 

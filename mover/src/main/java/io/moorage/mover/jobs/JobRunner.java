@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.moorage.mover.jobs.Job.Next;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.UrlSecrets;
 import io.moorage.protocol.v1.JobStatus;
 import java.io.IOException;
 import java.time.Duration;
@@ -229,7 +230,7 @@ public final class JobRunner implements AutoCloseable {
                     "Job {} failed (attempt {}): {}",
                     record.job.id(),
                     record.failures(),
-                    Reasons.of(failure),
+                    UrlSecrets.hide(Reasons.of(failure)),
                     isBug ? failure : null);
         }
     }

@@ -7,6 +7,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.protocol.Reason;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.UrlSecrets;
 import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -65,7 +66,7 @@ public final class EventRecorder {
     }
 
     private void record(HasMetadata about, String type, Reason reason, String message) {
-        String text = truncate(Reasons.withoutClasses(message), MAX_MESSAGE);
+        String text = truncate(UrlSecrets.hide(Reasons.withoutClasses(message)), MAX_MESSAGE);
         String key = about.getMetadata().getUid() + "/" + reason + "/" + text;
         Instant now = clock.instant();
         synchronized (lastWritten) {

@@ -6,6 +6,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.moorage.crds.Moorage;
 import io.moorage.protocol.Reason;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.UrlSecrets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -65,7 +66,7 @@ public final class StatusConditions {
                 .withType(type)
                 .withStatus(status)
                 .withReason(reason.toString())
-                .withMessage(Reasons.withoutClasses(message))
+                .withMessage(UrlSecrets.hide(Reasons.withoutClasses(message)))
                 .withObservedGeneration(generation)
                 .withLastTransitionTime(since)
                 .build();

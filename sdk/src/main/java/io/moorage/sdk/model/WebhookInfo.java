@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A URL that gets the changes of a volume, and how far it has got.
  *
+ * @param url only its scheme, host and port, unless the sender may delete the webhook
  * @param failures failed attempts since the last delivery
  * @param missedUpTo changes up to this version were compacted before they could be delivered
  */

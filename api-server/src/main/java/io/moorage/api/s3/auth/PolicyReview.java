@@ -271,7 +271,9 @@ public final class PolicyReview {
         if ((!isExact && !hasWildcards) || value.contains("${")) {
             return Optional.empty();
         }
-        String subject = "the value '" + value + "' of " + key;
+        // These headers can carry a shared secret, and the status of the cluster shows this text.
+        boolean mayBeSecret = key.equals("aws:referer") || key.equals("aws:useragent");
+        String subject = (mayBeSecret ? "a value" : "the value '" + value + "'") + " of " + key;
         if (isExact && value.contains("*")) {
             return Optional.of(subject + " has a '*', which is a wildcard only for StringLike and StringNotLike");
         }
