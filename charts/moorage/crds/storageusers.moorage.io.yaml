@@ -139,7 +139,7 @@ spec:
                 type: object
               rotationGrace:
                 default: 24h
-                description: "How long the former access keys still work after a rotation. To rotate the keys, set the annotation moorage.io/rotate to a new value. With a value that begins with revoke-, the former keys end at once. Defaults to 24h. Must be a duration from 0s to 720h, such as 24h."
+                description: "How long the former access keys still work after a rotation. Later rotations do not change that time. To rotate the keys, set the annotation moorage.io/rotate to a new value. With a value that begins with revoke-, all former keys end at once. Defaults to 24h. Must be a duration from 0s to 720h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -247,6 +247,22 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              earlierKeys:
+                description: "Access keys that were replaced before the former one and still work, the newest first."
+                items:
+                  properties:
+                    accessKeyId:
+                      description: Id of the access key.
+                      type: string
+                    expirationTime:
+                      description: When the access key stops working.
+                      format: date-time
+                      type: string
+                  required:
+                  - accessKeyId
+                  - expirationTime
+                  type: object
+                type: array
               formerAccessKeyId:
                 description: Id of the former access key. Absent when it no longer works.
                 type: string
@@ -416,7 +432,7 @@ spec:
                 type: object
               rotationGrace:
                 default: 24h
-                description: "How long the former access keys still work after a rotation. To rotate the keys, set the annotation moorage.io/rotate to a new value. With a value that begins with revoke-, the former keys end at once. Defaults to 24h. Must be a duration from 0s to 720h, such as 24h."
+                description: "How long the former access keys still work after a rotation. Later rotations do not change that time. To rotate the keys, set the annotation moorage.io/rotate to a new value. With a value that begins with revoke-, all former keys end at once. Defaults to 24h. Must be a duration from 0s to 720h, such as 24h."
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -524,6 +540,22 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              earlierKeys:
+                description: "Access keys that were replaced before the former one and still work, the newest first."
+                items:
+                  properties:
+                    accessKeyId:
+                      description: Id of the access key.
+                      type: string
+                    expirationTime:
+                      description: When the access key stops working.
+                      format: date-time
+                      type: string
+                  required:
+                  - accessKeyId
+                  - expirationTime
+                  type: object
+                type: array
               formerAccessKeyId:
                 description: Id of the former access key. Absent when it no longer works.
                 type: string

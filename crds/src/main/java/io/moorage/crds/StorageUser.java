@@ -23,6 +23,7 @@ import io.moorage.crds.CommonTypes.RateLimitSpec;
 import io.moorage.crds.CommonTypes.Reference;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** An account with access keys for a cluster's volumes. */
 @Group(Moorage.GROUP)
@@ -63,6 +64,9 @@ import java.util.List;
 public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, StorageUser.StorageUserStatus>
         implements Namespaced {
     private static final long serialVersionUID = 1L;
+
+    /** How many replaced access keys of a user can be in their grace periods at once. A further rotation waits. */
+    public static final int MAX_FORMER_KEYS = 32;
 
     /** Desired state of a StorageUser. */
     @RecordBuilder
@@ -115,7 +119,7 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
             Boolean suspended,
 
             @JsonPropertyDescription(
-                    "How long the former access keys still work after a rotation. To rotate the keys, set the annotation moorage.io/rotate to a new value. With a value that begins with revoke-, the former keys end at once.")
+                    "How long the former access keys still work after a rotation. Later rotations do not change that time. To rotate the keys, set the annotation moorage.io/rotate to a new value. With a value that begins with revoke-, all former keys end at once.")
             @Default("24h")
             @Size(max = 32)
             @ValidationRule(
@@ -255,10 +259,33 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
             String formerExpirationTime,
 
             @JsonPropertyDescription(
+                    "Access keys that were replaced before the former one and still work, the newest first.")
+            List<FormerKey> earlierKeys,
+
+            @JsonPropertyDescription(
                     "When access keys were last revoked. Webhooks that were created with them have stopped.")
             String revocationTime) {
         public StorageUserStatus {
             conditions = conditions == null ? List.of() : List.copyOf(conditions);
+            earlierKeys = earlierKeys == null ? List.of() : List.copyOf(earlierKeys);
+        }
+
+        /** Returns the former access key and the earlier ones, the newest first. The operator removes each soon after its end. */
+        public List<FormerKey> formerKeys() {
+            return formerAccessKeyId == null || formerExpirationTime == null
+                    ? earlierKeys
+                    : Stream.concat(
+                                    Stream.of(new FormerKey(formerAccessKeyId, formerExpirationTime)),
+                                    earlierKeys.stream())
+                            .toList();
         }
     }
+
+    /** An access key that a rotation has replaced. */
+    public record FormerKey(
+            @JsonPropertyDescription("Id of the access key.") @Required
+            String accessKeyId,
+
+            @JsonPropertyDescription("When the access key stops working.") @Required
+            String expirationTime) {}
 }

@@ -248,6 +248,7 @@ public enum Reason {
     SECRET_NOT_OURS("The Secret exists, and does not belong to the user."),
     SUBJECT_HAS_WILDCARD("The name of a subject contains a wildcard."),
     SUSPENDED("The user is suspended."),
+    TOO_MANY_FORMER_KEYS("A rotation waits, because too many former access keys are in their grace periods."),
     TOO_MANY_GRANTS("The user has too many grants to get those for the volume of a former bucket."),
 
     // Only findings

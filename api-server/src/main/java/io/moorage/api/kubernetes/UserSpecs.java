@@ -3,14 +3,17 @@ package io.moorage.api.kubernetes;
 import io.moorage.api.kubernetes.ResourcePatcher.JsonPatch;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessGrant;
+import io.moorage.client.MoorageException;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageUser;
 import io.moorage.crds.StorageUserSpecBuilder;
+import io.moorage.protocol.v1.ErrorCode;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -47,12 +50,35 @@ final class UserSpecs {
                 change.rateLimits());
     }
 
-    /** Computes the patch that makes the operator create a new access key. */
+    /**
+     * Computes the patch that makes the operator create a new access key.
+     *
+     * @throws MoorageException CONFLICT if the user has no room for another former key
+     */
     static JsonPatch rotation(StorageUser user, boolean revokesFormer) {
         Map<String, String> annotations =
                 new TreeMap<>(Objects.requireNonNullElse(user.getMetadata().getAnnotations(), Map.of()));
-        annotations.put(Moorage.ROTATE_ANNOTATION, (revokesFormer ? Moorage.REVOKE_PREFIX : "") + Instant.now());
+        String last = annotations.getOrDefault(Moorage.ROTATE_ANNOTATION, "");
+        // The operator sees only the latest value, which must not undo a revocation that it has yet to carry out.
+        boolean revokes = revokesFormer
+                || (last.startsWith(Moorage.REVOKE_PREFIX)
+                        && user.getStatus() != null
+                        && !last.equals(user.getStatus().rotation()));
+        if (!revokes && workingFormerKeys(user).count() >= StorageUser.MAX_FORMER_KEYS) {
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_CONFLICT,
+                    "user '" + user.getMetadata().getName() + "' has " + StorageUser.MAX_FORMER_KEYS
+                            + " former access keys that still work, the maximum; wait until one has ended, or revoke"
+                            + " them all");
+        }
+        annotations.put(Moorage.ROTATE_ANNOTATION, (revokes ? Moorage.REVOKE_PREFIX : "") + Instant.now());
         return new JsonPatch(user).set("/metadata/annotations", annotations);
+    }
+
+    static Stream<StorageUser.FormerKey> workingFormerKeys(StorageUser user) {
+        return Stream.ofNullable(user.getStatus())
+                .flatMap(status -> status.formerKeys().stream())
+                .filter(key -> Instant.now().isBefore(Instant.parse(key.expirationTime())));
     }
 
     private static StorageUser.Subject subject(Users.Subject subject) {

@@ -73,7 +73,8 @@ final class KeyImport {
                     && user.getSpec().clusterRef().equals(other.getSpec().clusterRef())
                     && other.getStatus() != null
                     && (keys.id().equals(other.getStatus().accessKeyId())
-                            || keys.id().equals(other.getStatus().formerAccessKeyId()))) {
+                            || other.getStatus().formerKeys().stream()
+                                    .anyMatch(former -> keys.id().equals(former.accessKeyId())))) {
                 throw new UnusableImportException(
                         "StorageUser " + other.getMetadata().getName() + " has the access key " + keys.id()
                                 + " already; delete that user, or import another key");

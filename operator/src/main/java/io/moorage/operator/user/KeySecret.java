@@ -1,5 +1,6 @@
 package io.moorage.operator.user;
 
+import com.google.common.primitives.Ints;
 import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
@@ -13,10 +14,14 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Base64;
+import java.util.Comparator;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -26,17 +31,11 @@ import java.util.stream.Stream;
  * @param rotation value of the user's annotation moorage.io/rotate for which the keys were created; "" if there was
  *     none
  * @param created when the keys were created
- * @param former the keys before the last rotation, while they still work
- * @param formerUntil when the former keys stop working; present if and only if {@code former} is
+ * @param former the keys that rotations have replaced, the newest first. The names of the first one's entries and annotations have no
+ *     suffix, and those of the others end in 2, 3 and so on
  * @param revoked when keys were last revoked; the epoch if never
  */
-record KeySecret(
-        AccessKeyPair keys,
-        String rotation,
-        Instant created,
-        Optional<AccessKeyPair> former,
-        Optional<Instant> formerUntil,
-        Instant revoked) {
+record KeySecret(AccessKeyPair keys, String rotation, Instant created, List<FormerPair> former, Instant revoked) {
     static final String USER_LABEL = "moorage.io/user";
 
     private static final String ID = "accessKeyId";
@@ -54,6 +53,15 @@ record KeySecret(
     private static final String CREATED = "moorage.io/rotation-time";
     private static final String REVOKED = "moorage.io/revocation-time";
     private static final String FORMER_UNTIL = "moorage.io/former-expiration-time";
+
+    /**
+     * The number of former keys; one if it is absent. After a restore, the restoring tool owns the entries too, and so an apply cannot
+     * remove those of a revoked key.
+     */
+    private static final String FORMER_COUNT = "moorage.io/former-count";
+
+    /** A replaced access key, and when it stops working. */
+    record FormerPair(AccessKeyPair keys, Instant until) {}
 
     /**
      * An access key and its secret, of the lengths that S3 clients expect. Immutable.
@@ -98,20 +106,41 @@ record KeySecret(
         if (keys.isEmpty()) {
             return Optional.empty();
         }
-        Optional<AccessKeyPair> former =
-                readKeys(secret, FORMER_ID, FORMER_SECRET, annotations.get(FORMER_FINGERPRINT));
-        Optional<Instant> until = instant(annotations.get(FORMER_UNTIL));
-        if (former.isEmpty() || until.isEmpty()) {
-            former = Optional.empty();
-            until = Optional.empty();
-        }
+        int count = Objects.requireNonNullElse(Ints.tryParse(annotations.getOrDefault(FORMER_COUNT, "")), 1);
+        List<FormerPair> former = IntStream.range(0, Math.min(count, StorageUser.MAX_FORMER_KEYS))
+                .mapToObj(index -> readFormer(secret, suffix(index)))
+                .flatMap(Optional::stream)
+                .toList();
         return Optional.of(new KeySecret(
                 keys.get(),
                 annotations.getOrDefault(ROTATION, ""),
                 instant(annotations.get(CREATED)).orElse(Instant.EPOCH),
                 former,
-                until,
                 instant(annotations.get(REVOKED)).orElse(Instant.EPOCH)));
+    }
+
+    private static Optional<FormerPair> readFormer(Secret secret, String suffix) {
+        Map<String, String> annotations = CustomResources.annotations(secret);
+        return readKeys(
+                        secret,
+                        FORMER_ID + suffix,
+                        FORMER_SECRET + suffix,
+                        annotations.get(FORMER_FINGERPRINT + suffix))
+                .flatMap(keys ->
+                        instant(annotations.get(FORMER_UNTIL + suffix)).map(until -> new FormerPair(keys, until)));
+    }
+
+    private static String suffix(int index) {
+        return index == 0 ? "" : Integer.toString(index + 1);
+    }
+
+    KeySecret withFormer(List<FormerPair> others) {
+        return new KeySecret(keys, rotation, created, others, revoked);
+    }
+
+    /** Returns when the next of the former keys stops working. */
+    Optional<Instant> nextEnd() {
+        return former.stream().map(FormerPair::until).min(Comparator.naturalOrder());
     }
 
     /**
@@ -137,12 +166,15 @@ record KeySecret(
         if (revoked.isAfter(Instant.EPOCH)) {
             annotations.put(REVOKED, revoked.toString());
         }
-        former.ifPresent(pair -> {
-            data.put(FORMER_ID, encode(pair.id()));
-            data.put(FORMER_SECRET, encode(pair.secret()));
-            annotations.put(FORMER_FINGERPRINT, pair.fingerprint());
-            annotations.put(FORMER_UNTIL, formerUntil.orElseThrow().toString());
-        });
+        annotations.put(FORMER_COUNT, Integer.toString(former.size()));
+        for (int index = 0; index < former.size(); index++) {
+            AccessKeyPair pair = former.get(index).keys();
+            data.put(FORMER_ID + suffix(index), encode(pair.id()));
+            data.put(FORMER_SECRET + suffix(index), encode(pair.secret()));
+            annotations.put(FORMER_FINGERPRINT + suffix(index), pair.fingerprint());
+            annotations.put(
+                    FORMER_UNTIL + suffix(index), former.get(index).until().toString());
+        }
         return new SecretBuilder()
                 .withNewMetadata()
                 .withName(Names.secret(user))

@@ -1,5 +1,6 @@
 package io.moorage.operator.user;
 
+import com.google.common.base.Strings;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.Secret;
@@ -22,6 +23,7 @@ import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageUser;
+import io.moorage.crds.StorageUser.FormerKey;
 import io.moorage.crds.StorageUser.StorageUserStatus;
 import io.moorage.crds.StorageUserStatusBuilder;
 import io.moorage.operator.common.ApiEndpoints;
@@ -36,6 +38,7 @@ import io.moorage.operator.common.ReferenceWatch;
 import io.moorage.operator.common.RetryDelays;
 import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.user.KeySecret.AccessKeyPair;
+import io.moorage.operator.user.KeySecret.FormerPair;
 import io.moorage.protocol.KeyPrefixes;
 import io.moorage.protocol.Reason;
 import io.moorage.protocol.SubjectNames;
@@ -193,7 +196,7 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
         if (obstacle.isPresent()) {
             return control.rescheduleAfter(OBSTACLE_CHECK);
         }
-        keys.formerUntil().ifPresent(until -> control.rescheduleAfter(RetryDelays.timer(clock.instant(), until)));
+        keys.nextEnd().ifPresent(until -> control.rescheduleAfter(RetryDelays.timer(clock.instant(), until)));
         return control;
     }
 
@@ -234,51 +237,58 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
             } else {
                 events.normal(user, Reason.KEYS_MADE, "created access keys in Secret " + secretName);
             }
+            // The status keeps the last rotation, which prevents another import, also if the annotation was removed.
+            String last = user.getStatus() == null ? null : user.getStatus().rotation();
             return new KeySecret(
                     imported.orElseGet(AccessKeyPair::random),
-                    rotation == null ? "" : rotation,
+                    rotation == null ? Strings.nullToEmpty(last) : rotation,
                     now,
-                    Optional.empty(),
-                    Optional.empty(),
+                    List.of(),
                     revocationTime(user, present, now));
         }
-        KeySecret keys = present.get();
-        if (rotation != null && !rotation.equals(keys.rotation())) {
-            Duration grace = rotation.startsWith(Moorage.REVOKE_PREFIX)
-                    ? Duration.ZERO
-                    : GoDuration.parse(user.getSpec().rotationGrace());
-            events.normal(
-                    user,
-                    Reason.KEYS_ROTATED,
-                    "created new access keys in Secret " + secretName + "; the former ones "
-                            + (grace.isZero()
-                                    ? "have ended"
-                                    : "work for another " + user.getSpec().rotationGrace()));
-            return grace.isZero()
-                    ? new KeySecret(
-                            AccessKeyPair.random(),
-                            rotation,
-                            now,
-                            Optional.empty(),
-                            Optional.empty(),
-                            revocationTime(user, present, now))
-                    : new KeySecret(
-                            AccessKeyPair.random(),
-                            rotation,
-                            now,
-                            Optional.of(keys.keys()),
-                            Optional.of(now.plus(grace)),
-                            keys.revoked());
+        KeySecret keys = withoutEndedKeys(user, present.get());
+        if (!isRotationDue(user, keys)) {
+            return keys;
         }
-        if (keys.formerUntil().filter(until -> !until.isAfter(clock.instant())).isPresent()) {
-            events.normal(
-                    user,
-                    Reason.FORMER_KEYS_ENDED,
-                    "removed the former access key " + keys.former().orElseThrow());
-            return new KeySecret(
-                    keys.keys(), keys.rotation(), keys.created(), Optional.empty(), Optional.empty(), keys.revoked());
+        String created = "created new access keys in Secret " + secretName;
+        if (KeyImport.isRevoked(user)) {
+            events.normal(user, Reason.KEYS_ROTATED, created + "; the former ones have ended");
+            return new KeySecret(AccessKeyPair.random(), rotation, now, List.of(), revocationTime(user, present, now));
         }
-        return keys;
+        Duration grace = GoDuration.parse(user.getSpec().rotationGrace());
+        List<FormerPair> former = new ArrayList<>(keys.former());
+        if (!grace.isZero()) {
+            former.add(0, new FormerPair(keys.keys(), now.plus(grace)));
+        }
+        if (former.size() > StorageUser.MAX_FORMER_KEYS) {
+            return keys;
+        }
+        events.normal(
+                user,
+                Reason.KEYS_ROTATED,
+                created + "; the former ones "
+                        + (grace.isZero()
+                                ? "have ended"
+                                : "work for another " + user.getSpec().rotationGrace())
+                        + (keys.former().isEmpty() ? "" : ", and earlier ones work until their own grace period ends"));
+        return new KeySecret(AccessKeyPair.random(), rotation, now, former, keys.revoked());
+    }
+
+    private static boolean isRotationDue(StorageUser user, KeySecret keys) {
+        String rotation = CustomResources.annotations(user).get(Moorage.ROTATE_ANNOTATION);
+        return rotation != null && !rotation.equals(keys.rotation());
+    }
+
+    private KeySecret withoutEndedKeys(StorageUser user, KeySecret keys) {
+        List<FormerPair> working = new ArrayList<>();
+        for (FormerPair former : keys.former()) {
+            if (former.until().isAfter(clock.instant())) {
+                working.add(former);
+            } else {
+                events.normal(user, Reason.FORMER_KEYS_ENDED, "removed the former access key " + former.keys());
+            }
+        }
+        return keys.withFormer(working);
     }
 
     /** Returns {@link KeySecret#revoked} for new keys. Each revocation gets a later time than the last, by which webhooks recognize it. */
@@ -313,29 +323,45 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                     .set(Moorage.READY, obstacle.isEmpty(), obstacle.orElse(works))
                     .summarizeReady(Set.of());
         }
-        Optional<Explanation> wildcard = user.getSpec().subjects().stream()
+        Optional<Explanation> trouble = user.getSpec().subjects().stream()
                 .flatMap(subject -> SubjectNames.findWildcard(subject.name()).stream())
                 .findFirst()
-                .map(mistake -> new Explanation(Reason.SUBJECT_HAS_WILDCARD, mistake));
+                .map(mistake -> new Explanation(Reason.SUBJECT_HAS_WILDCARD, mistake))
+                .or(() -> findWaitingRotation(user, keys));
         conditions
                 .set(Moorage.PROGRESSING, obstacle.isPresent(), obstacle.orElse(StatusConditions.IDLE))
                 .set(
                         Moorage.DEGRADED,
-                        wildcard.isPresent(),
-                        wildcard.orElse(new Explanation(
+                        trouble.isPresent(),
+                        trouble.orElse(new Explanation(
                                 Reason.AS_ASKED, "the API servers enforce spec.grants and spec.suspended")));
         StorageUserStatusBuilder status = builder(user);
         if (keys.revoked().isAfter(Instant.EPOCH)) {
             status.revocationTime(keys.revoked().toString());
         }
+        List<FormerKey> former = keys.former().stream()
+                .map(each -> new FormerKey(each.keys().id(), each.until().toString()))
+                .toList();
+        Optional<FormerKey> newest = former.stream().findFirst();
         return status.accessKeyId(keys.keys().id())
                 .secretRef(new Reference(secretName))
                 .rotation(keys.rotation().isEmpty() ? null : keys.rotation())
                 .rotationTime(keys.created().toString())
-                .formerAccessKeyId(keys.former().map(AccessKeyPair::id).orElse(null))
-                .formerExpirationTime(keys.formerUntil().map(Instant::toString).orElse(null))
+                .formerAccessKeyId(newest.map(FormerKey::accessKeyId).orElse(null))
+                .formerExpirationTime(newest.map(FormerKey::expirationTime).orElse(null))
+                .earlierKeys(former.stream().skip(1).toList())
                 .conditions(conditions.list())
                 .build();
+    }
+
+    private static Optional<Explanation> findWaitingRotation(StorageUser user, KeySecret keys) {
+        return keys.nextEnd()
+                .filter(end -> isRotationDue(user, keys))
+                .map(end -> new Explanation(
+                        Reason.TOO_MANY_FORMER_KEYS,
+                        "the rotation waits until " + end + ", because " + StorageUser.MAX_FORMER_KEYS
+                                + " former access keys still work; to end them all now, begin the annotation "
+                                + Moorage.ROTATE_ANNOTATION + " with " + Moorage.REVOKE_PREFIX));
     }
 
     private UpdateControl<StorageUser> refuse(StorageUser user, Reason reason, String message) {

@@ -26,6 +26,7 @@ import io.moorage.operator.testing.TestKubernetes;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -118,6 +119,56 @@ class StorageUserReconcilerTest {
         await().atMost(PATIENCE).until(() -> user().getStatus().formerAccessKeyId() == null);
         assertThat(secret("u").getData()).doesNotContainKeys("formerAccessKeyId", "formerSecretAccessKey");
         assertThat(value("u", "accessKeyId")).isEqualTo(now);
+    }
+
+    @Test
+    void laterRotationsKeepEachPromisedEndUntilThereIsNoRoom() {
+        ready(spec -> {});
+        List<StorageUser.FormerKey> promised = new ArrayList<>();
+        for (int i = 0; i < StorageUser.MAX_FORMER_KEYS; i++) {
+            String replaced = value("u", "accessKeyId");
+            rotate("rotation-" + i);
+            promised.add(
+                    0, new StorageUser.FormerKey(replaced, user().getStatus().formerExpirationTime()));
+            assertThat(user().getStatus().formerKeys()).isEqualTo(promised);
+        }
+        assertThat(value("u", "formerAccessKeyId2")).isEqualTo(promised.get(1).accessKeyId());
+
+        annotate("one too many");
+        await().atMost(PATIENCE)
+                .until(() -> TestKubernetes.show(user().getStatus().conditions(), Moorage.DEGRADED)
+                        .equals("True TooManyFormerKeys"));
+        assertThat(user().getStatus().formerKeys()).isEqualTo(promised);
+
+        Secret restored = secret("u");
+        rotate("revoke-1");
+        assertThat(user().getStatus().formerKeys()).isEmpty();
+        assertThat(secret("u").getData().keySet()).noneMatch(name -> name.startsWith("former"));
+        restored.getData().putAll(secret("u").getData());
+        restored.getMetadata().getAnnotations().putAll(secret("u").getMetadata().getAnnotations());
+        assertThat(KeySecret.read(restored).orElseThrow().former())
+                .as("if another manager keeps the entries")
+                .isEmpty();
+    }
+
+    @Test
+    void aShorterGracePeriodEndsOnlyTheKeyThatItReplaces() {
+        ready(spec -> {});
+        rotate("first");
+        List<StorageUser.FormerKey> promised = user().getStatus().formerKeys();
+        for (String grace : List.of("0s", "2s")) {
+            kubernetes
+                    .client()
+                    .resource(user())
+                    .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"rotationGrace\":\"" + grace + "\"}}");
+            rotate("with " + grace);
+            await().atMost(PATIENCE).until(() -> user().getStatus().formerKeys().equals(promised));
+        }
+    }
+
+    private void rotate(String rotation) {
+        annotate(rotation);
+        await().atMost(PATIENCE).until(() -> rotation.equals(user().getStatus().rotation()));
     }
 
     @Test
@@ -372,8 +423,18 @@ class StorageUserReconcilerTest {
 
         annotate("one");
         await().atMost(PATIENCE).until(() -> "one".equals(user().getStatus().rotation()));
-        kubernetes.delete(Secret.class, "u");
-        await().atMost(PATIENCE).until(() -> secret("u") != null);
-        assertThat(value("u", "accessKeyId")).startsWith("MOOR");
+        kubernetes
+                .client()
+                .resource(user())
+                .patch(
+                        PatchContext.of(PatchType.JSON),
+                        "[{\"op\":\"remove\",\"path\":\"/metadata/annotations/moorage.io~1rotate\"}]");
+        for (int losses = 0; losses < 2; losses++) {
+            String lost = value("u", "accessKeyId");
+            kubernetes.delete(Secret.class, "u");
+            await().atMost(PATIENCE)
+                    .until(() -> !user().getStatus().accessKeyId().equals(lost));
+            assertThat(value("u", "accessKeyId")).startsWith("MOOR");
+        }
     }
 }
