@@ -1,6 +1,7 @@
 @import io.moorage.console.cluster.UsersPage
 @import io.moorage.console.web.Href
 @import io.moorage.console.web.Visit
+@import io.moorage.console.web.Words
 @import java.util.List
 @param Visit visit
 @param UsersPage.UserForm page
@@ -28,6 +29,7 @@
           </div>
         @endfor
         <button type="button" class="link" data-add-row>Add subject</button>
+        @if(!page.deletionWarning().isEmpty())<p class="muted">Before you remove a person: ${Words.name(page.deletionWarning())}.</p>@endif
       </fieldset>
       <div class="fields">
         <label>Requests per second<input name="requestsPerSecond" value="${user.rateLimits().requestsPerSecond() == 0 ? "" : Long.toString(user.rateLimits().requestsPerSecond())}" placeholder="No limit"></label>
@@ -46,8 +48,15 @@
     </section>
   </div>
   @template.parts.dialog(id = "rotate", title = "Replace the access key", action = Href.to("user-key", "user", user.name(), "shown", UsersPage.stateOf(user)), submit = page.isManaged() ? "Replace" : "Show the command", content = @`
-    <p>The former key works for the user's grace period, by default 24 hours. Logins and shared links that were made with it end then.</p>
-    <label class="switch"><input type="checkbox" name="revoke"><span>End the former key now<small>For a key or a login in the wrong hands. Programs that use the key are refused until they have the new one.</small></span></label>
+    <p>The former key works for the user's grace period, by default 24 hours. Logins and shared links that were made with it end then. Keys that were replaced earlier keep their own end.</p>
+    <label class="switch"><input type="checkbox" name="revoke"><span>End the former key now<small>For a key or a login in the wrong hands. All earlier keys end too, and programs that use one are refused until they have the new one.</small></span></label>
   `)
-  @template.parts.deleteDialog("delete", "user", user.name(), Href.to("user-delete", "user", user.name(), "shown", UsersPage.stateOf(user)), "Its key, its logins and its shared links stop working within seconds. Its files stay.")
+  @template.parts.dialog(id = "delete", title = "Delete user", action = Href.to("user-delete", "user", user.name(), "shown", UsersPage.stateOf(user)), submit = "Delete", kind = "destroy", content = @`
+    <p>Its key, its logins and its shared links stop working within seconds. Its files stay.</p>
+    @if(!page.deletionWarning().isEmpty())
+      <div class="banner bad" role="alert"><p>Before you delete it: ${Words.name(page.deletionWarning())}. Their earlier logins, sessions, links and webhooks stay ended.</p></div>
+      <input type="hidden" name="force" value="true">
+    @endif
+    @template.parts.confirmField(user.name())
+  `)
 `)

@@ -13,6 +13,7 @@ import io.moorage.admin.control.RateLimits;
 import io.moorage.api.cluster.BusiestApi;
 import io.moorage.api.cluster.ResourceAccess;
 import io.moorage.api.cluster.ResourcesApi;
+import io.moorage.api.cluster.SuspensionRecords;
 import io.moorage.api.cluster.TrafficHistory;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.console.ConsoleHost;
@@ -100,6 +101,7 @@ public final class ApiServer implements AutoCloseable {
     private final S3Server s3;
     private final Watchers watchers;
     private final WebhookDelivery webhooks;
+    private final SuspensionRecords suspensions;
     private final BucketUpgrade bucketUpgrade;
     private final DayPublisher lifecycleDay;
     private final TrafficHistory traffic;
@@ -135,7 +137,9 @@ public final class ApiServer implements AutoCloseable {
                 new BucketPolicies(buckets, () -> resources.hiddenClients().or(clients::findHidden));
         FailedLogins failures = new FailedLogins();
         String sessionKeys = config.sessions().keysFile();
-        SignIns signIns = new SignIns(users, tokens::issuers);
+        suspensions = new SuspensionRecords(volumes);
+        users.onSuspension(suspensions::add);
+        SignIns signIns = new SignIns(users, tokens::issuers, suspensions);
         SessionTokens sessions = new SessionTokens(sessionKeys == null ? null : Path.of(sessionKeys), signIns);
         SignatureV4Verifier signatures = new SignatureV4Verifier(users::find, failures, sessions);
         SecurityTokenService sts = new SecurityTokenService(signIns, tokens, sessions, signatures);
@@ -151,7 +155,10 @@ public final class ApiServer implements AutoCloseable {
                 settings::rateLimits,
                 registry);
         AtomicBoolean accessLog = new AtomicBoolean(config.log().access());
-        AuditLog audit = new AuditLog(config.audit(), settings::mayBeEncrypted, id -> users.find(id).map(key -> key.user().name()).orElse(""));
+        AuditLog audit = new AuditLog(
+                config.audit(),
+                settings::mayBeEncrypted,
+                id -> users.find(id).map(key -> key.user().name()).orElse(""));
         SSLContext tls = config.server().tlsDirectory() == null ? null : tlsForClients(config, resources);
         s3 = new S3Server(
                 config,
@@ -196,12 +203,13 @@ public final class ApiServer implements AutoCloseable {
                 volumes,
                 settings,
                 users,
+                suspensions,
                 policies,
                 () -> Stream.concat(tokens.problems().stream(), webhookRights.paused().stream())
                         .toList(),
                 watchers,
                 config);
-        Authenticator authenticator = new Authenticator(users, signatures, tokens, failures);
+        Authenticator authenticator = new Authenticator(users, signatures, tokens, signIns, failures);
         console = new ConsoleMount(new ConsoleHost(authenticator, sessions, tokens, policies, volumes), resources);
         RestFrontEnd rest = new RestFrontEnd(
                 authenticator,
@@ -365,6 +373,7 @@ public final class ApiServer implements AutoCloseable {
         s3.close();
         Listener.stop(server);
         others.forEach(Listener::stop);
+        suspensions.close();
         identities.forEach(TlsIdentity::close);
         gc.close();
         registry.close();

@@ -23,6 +23,7 @@ import io.moorage.api.cluster.HealthApi;
 import io.moorage.api.cluster.JobsApi;
 import io.moorage.api.cluster.NodesApi;
 import io.moorage.api.cluster.ResourcesApi;
+import io.moorage.api.cluster.SuspensionRecords;
 import io.moorage.api.cluster.TrafficHistory;
 import io.moorage.api.cluster.UsersApi;
 import io.moorage.api.cluster.VolumesApi;
@@ -76,6 +77,7 @@ final class RestRoutes {
             VolumeAccess access,
             VolumeSettings settings,
             Users users,
+            SuspensionRecords suspensions,
             Policies policies,
             Supplier<List<String>> idleIssuersAndWebhooks,
             Watchers watchers,
@@ -93,7 +95,7 @@ final class RestRoutes {
                 access.plane(),
                 new HealthApi(access.plane(), policies, users, idleIssuersAndWebhooks, checks::describe),
                 new VolumesApi(volumes, policies, settings),
-                new UsersApi(users, policies)));
+                new UsersApi(users, suspensions, policies)));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));
         routes.add(get("/storage/traffic", VIEWER, exchange -> exchange.json(200, traffic.overview())));
         routes.addAll(resources(resources));

@@ -11,6 +11,8 @@ import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.kubernetes.KubernetesConnection;
 import io.moorage.api.kubernetes.KubernetesUsers;
@@ -18,6 +20,7 @@ import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.users.Users.Subject;
+import io.moorage.api.users.Users.Suspension;
 import io.moorage.api.users.Users.User;
 import io.moorage.client.MoorageException;
 import io.moorage.crds.CommonTypes.RateLimitSpec;
@@ -37,6 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -73,6 +77,7 @@ class KubernetesUsersTest {
                 assertThat(users.byName("ann")).contains(key.user());
                 assertThat(users.find("FORMER-ann").orElseThrow().secret()).isEqualTo("former-ann");
                 assertThat(users.find("FORMER-old")).isEmpty();
+                assertThat(users.find("EARLIER-old").orElseThrow().secret()).isEqualTo("earlier-old");
                 assertThat(users.find("ID-stranger")).isEmpty();
                 assertThat(users.all()).extracting(it -> it.name()).containsExactly("ann", "old");
 
@@ -190,6 +195,39 @@ class KubernetesUsersTest {
         }
     }
 
+    @Test
+    void reportsEachBeginAndEndOfASuspensionThatKubectlMakes() {
+        try (MockKubernetes kubernetes = new MockKubernetes();
+                KubernetesClient client = kubernetes.client();
+                KubernetesUsers users = new KubernetesUsers(new KubernetesConnection(client, NAMESPACE, "local"))) {
+            for (String cluster : List.of("local", "other")) {
+                user(client, cluster, cluster, Instant.EPOCH);
+                suspend(client, cluster, "ann");
+            }
+            users.start();
+            await().atMost(Duration.ofSeconds(60))
+                    .ignoreExceptions()
+                    .until(() -> users.byName("local").isPresent());
+            List<Suspension> seen = new CopyOnWriteArrayList<>();
+            users.onSuspension(seen::add);
+            suspend(client, "local", "bob");
+            resource(client, "local").delete();
+
+            await().atMost(Duration.ofSeconds(60))
+                    .untilAsserted(() -> assertThat(seen.stream().distinct())
+                            .map(Suspension::person)
+                            .containsExactly("ann", "ann", "bob", "bob"));
+            assertThat(seen).map(Suspension::step).isSorted();
+        }
+    }
+
+    private static void suspend(KubernetesClient client, String user, String person) {
+        String patch = """
+                [{"op": "add", "path": "/spec/suspended", "value": true},
+                 {"op": "add", "path": "/spec/subjects", "value": [{"kind": "User", "name": "%s"}]}]""";
+        resource(client, user).patch(PatchContext.of(PatchType.JSON), patch.formatted(person));
+    }
+
     private static Resource<StorageUser> resource(KubernetesClient client, String name) {
         return client.resources(StorageUser.class).inNamespace(NAMESPACE).withName(name);
     }
@@ -220,6 +258,7 @@ class KubernetesUsersTest {
                 .secretRef(new Reference(name))
                 .formerAccessKeyId("FORMER-" + name)
                 .formerExpirationTime(formerUntil.toString())
+                .earlierKeys(List.of(new StorageUser.FormerKey("EARLIER-" + name, "2999-01-01T00:00:00Z")))
                 .build();
     }
 
@@ -233,7 +272,9 @@ class KubernetesUsersTest {
                                 "accessKeyId", base64("ID-" + name),
                                 "secretAccessKey", base64("secret-" + name),
                                 "formerAccessKeyId", base64("FORMER-" + name),
-                                "formerSecretAccessKey", base64("former-" + name)))
+                                "formerSecretAccessKey", base64("former-" + name),
+                                "formerAccessKeyId2", base64("EARLIER-" + name),
+                                "formerSecretAccessKey2", base64("earlier-" + name)))
                         .build())
                 .create();
     }

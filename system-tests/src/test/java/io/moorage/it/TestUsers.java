@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 
 /** Users in memory, instead of StorageUser resources and the Secrets that the operator writes. {@link #ADMIN} always exists. */
 public final class TestUsers implements Users {
@@ -26,6 +28,8 @@ public final class TestUsers implements Users {
 
     private final Map<String, AccessKey> keys = new ConcurrentHashMap<>(Map.of(ADMIN.id(), ADMIN));
     private final Map<String, Integer> deletions = new ConcurrentHashMap<>();
+    private final Map<String, Long> generations = new ConcurrentHashMap<>();
+    private final List<Consumer<Suspension>> listeners = new CopyOnWriteArrayList<>();
 
     /** Returns the header Authorization for a key. */
     public static String basic(AccessKey key) {
@@ -85,8 +89,26 @@ public final class TestUsers implements Users {
                 .orElseThrow(
                         () -> new MoorageException(ErrorCode.ERROR_CODE_NOT_FOUND, "there is no user '" + name + "'"));
         change.check().accept(user);
-        return keys.compute(user.accessKeyId(), (id, key) -> new AccessKey(id, key.secret(), changed(user, change)))
-                .user();
+        User changed = changed(user, change);
+        keys.compute(user.accessKeyId(), (id, key) -> new AccessKey(id, key.secret(), changed));
+        suspensions(user, true).forEach(this::report);
+        generations.merge(user.incarnation(), 1L, Long::sum);
+        suspensions(changed, false).forEach(this::report);
+        return changed;
+    }
+
+    @Override
+    public void onSuspension(Consumer<Suspension> listener) {
+        listeners.add(listener);
+        all().forEach(user -> suspensions(user, false).forEach(listener));
+    }
+
+    private List<Suspension> suspensions(User user, boolean isOver) {
+        return user.suspensions(user.incarnation(), generations.getOrDefault(user.incarnation(), 0L), isOver);
+    }
+
+    private void report(Suspension suspension) {
+        listeners.forEach(listener -> listener.accept(suspension));
     }
 
     private static User changed(User user, UserChange change) {
@@ -144,6 +166,7 @@ public final class TestUsers implements Users {
 
     @Override
     public boolean delete(String name) {
+        byName(name).ifPresent(user -> suspensions(user, true).forEach(this::report));
         deletions.merge(name, 1, Integer::sum);
         return keys.values().removeIf(key -> key.user().name().equals(name));
     }

@@ -34,10 +34,12 @@ public final class UsersApi {
     private static final String ANONYMOUS = "anonymous";
 
     private final Users users;
+    private final SuspensionRecords suspensions;
     private final Policies policies;
 
-    public UsersApi(Users users, Policies policies) {
+    public UsersApi(Users users, SuspensionRecords suspensions, Policies policies) {
         this.users = users;
+        this.suspensions = suspensions;
         this.policies = policies;
     }
 
@@ -92,6 +94,7 @@ public final class UsersApi {
                     InternalRequest.conditionOf(exchange, UserInfo.class).ifPresent(check -> check.accept(json(user)));
                     exchange.audit().setFormer(json(user));
                 });
+        change.subjects().ifPresent(kept -> saveSuspensions(exchange.pathParam("user"), kept));
         exchange.json(200, json(users.update(exchange.pathParam("user"), change)));
     }
 
@@ -109,10 +112,19 @@ public final class UsersApi {
 
     public void delete(HttpExchange exchange) {
         String name = exchange.pathParam("user");
+        saveSuspensions(name, List.of());
         if (!users.delete(name)) {
             throw Problem.notFound("there is no user '" + name + "'");
         }
         exchange.context().status(204);
+    }
+
+    /** Stores the suspensions of the people whom a user is about to lose. If that fails, the user must stay as it is. */
+    private void saveSuspensions(String name, List<Users.Subject> kept) {
+        users.byName(name).filter(User::suspended).stream()
+                .flatMap(user -> user.people().stream())
+                .filter(person -> !kept.contains(new Users.Subject(Users.Subject.Kind.USER, person)))
+                .forEach(suspensions::save);
     }
 
     /** Shows the sender of the request: name, rights, and how it was authenticated. */

@@ -4,10 +4,12 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.informers.ResourceEventHandler;
 import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.users.Users;
@@ -41,6 +43,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -162,16 +165,14 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                 && kubernetes.cluster().equals(user.getSpec().clusterRef().name());
     }
 
-    /** Whether a user has an access key. After a rotation, the former key stays valid until its expiration time. */
+    /** Whether a user has an access key. After a rotation, each former key stays valid until its expiration time. */
     private static boolean hasKey(StorageUser user, String accessKeyId) {
         StorageUserStatus status = user.getStatus();
         if (user.getMetadata().getDeletionTimestamp() != null || status == null) {
             return false;
         }
         return accessKeyId.equals(status.accessKeyId())
-                || accessKeyId.equals(status.formerAccessKeyId())
-                        && status.formerExpirationTime() != null
-                        && Instant.now().isBefore(Instant.parse(status.formerExpirationTime()));
+                || UserSpecs.workingFormerKeys(user).anyMatch(key -> accessKeyId.equals(key.accessKeyId()));
     }
 
     /** Reads a user's Secret, or waits for the running read for the same access key. */
@@ -200,16 +201,17 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                 .get());
     }
 
-    /** Reads an access key from a Secret, which also holds the former one after a rotation. */
+    /** Reads an access key from a Secret, which also holds the former ones: formerAccessKeyId, formerAccessKeyId2 and so on. */
     private static Optional<AccessKey> key(StorageUser user, Secret secret, String accessKeyId) {
-        if (accessKeyId.equals(data(secret, "accessKeyId"))) {
-            return Optional.ofNullable(data(secret, "secretAccessKey"))
-                    .map(value -> new AccessKey(accessKeyId, value, user(user)));
-        }
-        return accessKeyId.equals(data(secret, "formerAccessKeyId"))
-                ? Optional.ofNullable(data(secret, "formerSecretAccessKey"))
-                        .map(value -> new AccessKey(accessKeyId, value, user(user)))
-                : Optional.empty();
+        Map<String, String> entries = Objects.requireNonNullElse(secret.getData(), Map.of());
+        return entries.keySet().stream()
+                .filter(name -> name.equals("accessKeyId") || name.startsWith("formerAccessKeyId"))
+                .filter(name -> accessKeyId.equals(data(secret, name)))
+                .min(Comparator.naturalOrder())
+                .map(name ->
+                        name.equals("accessKeyId") ? "secretAccessKey" : name.replace("AccessKeyId", "SecretAccessKey"))
+                .map(name -> data(secret, name))
+                .map(value -> new AccessKey(accessKeyId, value, user(user)));
     }
 
     private static String data(Secret secret, String name) {
@@ -303,6 +305,37 @@ public final class KubernetesUsers implements Users, AutoCloseable {
         }
         listing.sort(Comparator.comparing(User::name));
         return listing;
+    }
+
+    @Override
+    public void onSuspension(Consumer<Suspension> listener) {
+        users.addEventHandler(new ResourceEventHandler<>() {
+            @Override
+            public void onAdd(StorageUser added) {
+                suspensions(added, false).forEach(listener);
+            }
+
+            @Override
+            public void onUpdate(StorageUser before, StorageUser after) {
+                // After a break in the watch, a deletion and a creation arrive as one update.
+                if (!suspensions(before, false).equals(suspensions(after, false))) {
+                    onDelete(before, true);
+                    onAdd(after);
+                }
+            }
+
+            @Override
+            public void onDelete(StorageUser deleted, boolean isStateUnknown) {
+                suspensions(deleted, true).forEach(listener);
+            }
+        });
+    }
+
+    private List<Suspension> suspensions(StorageUser user, boolean isOver) {
+        ObjectMeta metadata = user.getMetadata();
+        return isOfCluster(user) && !user.isMarkedForDeletion()
+                ? user(user).suspensions(metadata.getUid(), metadata.getGeneration(), isOver)
+                : List.of();
     }
 
     /** Creates a StorageUser, and waits up to 10 s until the operator has created its access key. */

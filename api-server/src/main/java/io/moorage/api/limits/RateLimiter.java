@@ -23,7 +23,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The token buckets of all users and volumes that have limits. All front ends of an API server share one instance; other API servers
- * know nothing of it. Thread-safe.
+ * know nothing of it. Shared buckets would add a Raft write to requests, and a divided rate would give a client with one connection a
+ * fraction of its limit.
+ *
+ * <p>Requests above the limit are refused, and bytes are paced in turns of 1/16 s. New transfers are refused while over a second of turns
+ * waits, because a longer queue would run into clients' timeouts. Thread-safe.
  */
 @NullMarked
 public final class RateLimiter {

@@ -41,11 +41,12 @@ public final class Authenticator {
     private final SignIns signIns;
     private final FailedLogins failures;
 
-    public Authenticator(Users users, SignatureV4Verifier signatures, TokenVerifier tokens, FailedLogins failures) {
+    public Authenticator(
+            Users users, SignatureV4Verifier signatures, TokenVerifier tokens, SignIns signIns, FailedLogins failures) {
         this.users = users;
         this.signatures = signatures;
         this.tokens = tokens;
-        this.signIns = new SignIns(users, tokens::issuers);
+        this.signIns = signIns;
         this.failures = failures;
     }
 
@@ -112,7 +113,8 @@ public final class Authenticator {
     }
 
     private static Problem unknownKey() {
-        return unauthenticated("the access key is unknown: it is mistyped, deleted or replaced, or its user is suspended");
+        return unauthenticated(
+                "the access key is unknown: it is mistyped, deleted or replaced, or its user is suspended");
     }
 
     private Principal byToken(String token) {

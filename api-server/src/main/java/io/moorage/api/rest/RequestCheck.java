@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Refuses a request that changes something unless its operation obeys all of it: each parameter, each header that changes the meaning of a
- * write, and the body. Reads pass unchecked. The verdict depends on the request alone, so it reveals nothing that is stored. Thread-safe.
+ * write, and the body. Reads pass unchecked. The verdict depends on the request alone, so it reveals nothing that is stored.
+ *
+ * <p>Noting which parameters a handler has read would need no declarations, but the verdict would come after the change. Thread-safe.
  */
 @NullMarked
 final class RequestCheck {

@@ -23,6 +23,7 @@ import org.jspecify.annotations.NullMarked;
  * @param trust the settings of the issuer under which the token was accepted
  * @param users the incarnations of the users that were signed in
  * @param ownUsers those of them that listed the person by name
+ * @param suspensionsSeen the person's position in {@link io.moorage.api.security.token.PastSuspensions} at the sign-in
  */
 @NullMarked
 public record SignIn(
@@ -32,7 +33,8 @@ public record SignIn(
         List<Subject> subjects,
         String trust,
         List<String> users,
-        List<String> ownUsers) {
+        List<String> ownUsers,
+        long suspensionsSeen) {
     public static final SignIn NONE = ofKeyId("", List.of());
 
     public SignIn {
@@ -44,7 +46,7 @@ public record SignIn(
     /** For a sign-in without users that list the person by name. */
     public SignIn(
             String name, String issuer, String secretDigest, List<Subject> subjects, String trust, List<String> users) {
-        this(name, issuer, secretDigest, subjects, trust, users, List.of());
+        this(name, issuer, secretDigest, subjects, trust, users, List.of(), 0);
     }
 
     public static SignIn of(AccessKey key) {

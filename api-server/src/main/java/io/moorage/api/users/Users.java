@@ -34,6 +34,22 @@ public interface Users {
             subjects = List.copyOf(subjects);
         }
 
+        /** Returns the names of the people whom the user lists by name. Its suspension stops them, whatever groups they have. */
+        public List<String> people() {
+            return subjects.stream()
+                    .filter(subject -> subject.kind() == Subject.Kind.USER)
+                    .map(Subject::name)
+                    .toList();
+        }
+
+        /** Returns a suspension for each of the {@link #people} if the user is suspended. */
+        public List<Suspension> suspensions(String uid, long generation, boolean isOver) {
+            return people().stream()
+                    .filter(person -> suspended)
+                    .map(person -> new Suspension(person, incarnation, uid, 2 * generation + (isOver ? 1 : 0)))
+                    .toList();
+        }
+
         /** The first user of its name, without rate limits. */
         public User(
                 String name,
@@ -56,6 +72,15 @@ public interface Users {
                     Instant.EPOCH);
         }
     }
+
+    /**
+     * A state of a user in which it was suspended and listed a person. It is stored as JSON, so fields keep their names.
+     *
+     * @param incarnation of the user
+     * @param uid of the user's resource. Unlike the incarnation, it changes with a restore, after which the steps begin anew
+     * @param step grows when such a state of the resource begins, and when it ends
+     */
+    record Suspension(String person, String incarnation, String uid, long step) {}
 
     /** Rights for the cluster itself. Each role includes the ones before it. */
     enum ClusterRole {
@@ -193,6 +218,9 @@ public interface Users {
     /** The users that list one of the subjects, including suspended ones, sorted by name. */
     List<User> of(List<Subject> subjects);
 
+    /** Passes the present suspensions to a listener, and then each one that begins or ends. The listener must not block. */
+    void onSuspension(Consumer<Suspension> listener);
+
     /**
      * Creates a user with one access key. Only the returned key shows the secret.
      *
@@ -248,9 +276,10 @@ public interface Users {
     User update(String name, UserChange change);
 
     /**
-     * Gives a user a new access key. The former one works for the user's grace period, unless it is revoked.
+     * Gives a user a new access key. The former one works for the user's grace period, and earlier ones for the rest of theirs, unless
+     * they are revoked.
      *
-     * @throws MoorageException NOT_FOUND
+     * @throws MoorageException NOT_FOUND; CONFLICT if too many former keys still work
      */
     AccessKey rotateKey(String name, boolean revokesFormer);
 

@@ -13,6 +13,7 @@ import io.moorage.sdk.model.UserInfo;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -158,10 +159,26 @@ public final class UserCommands extends CliCommand.Group {
         @Parameters(paramLabel = "NAME", description = "name of the user")
         private String name;
 
+        @Option(
+                names = "--force",
+                description = "also if a person whom the suspended user keeps out could then sign in again")
+        private boolean force;
+
         private record Result(String user, boolean deleted) {}
 
         @Override
         protected ExitCode run() throws IOException {
+            List<UserInfo> users = session.client().users().list();
+            Optional<String> warning = users.stream()
+                    .filter(user -> user.name().equals(name))
+                    .findFirst()
+                    .flatMap(user -> user.findDeletionWarning(users));
+            if (warning.isPresent() && !force) {
+                throw Failure.of(
+                        ExitCode.CONFLICT,
+                        "nothing was deleted: " + warning.get() + "; keep the user, or delete it with --force");
+            }
+            warning.ifPresent(session::warn);
             session.client().users().delete(name);
             session.printAnswer(new Result(name, true), "user " + name + " is deleted");
             return ExitCode.DONE;

@@ -44,8 +44,8 @@ public final class UsersPage {
             UserInfo.@Nullable Verdict verdict,
             String verdictProblem) {}
 
-    /** One user. */
-    public record UserForm(UserInfo user, boolean isManaged, List<String> volumes) {}
+    /** One user. The warning is "" unless its deletion may let a person sign in again. */
+    public record UserForm(UserInfo user, boolean isManaged, List<String> volumes, String deletionWarning) {}
 
     private UsersPage() {}
 
@@ -74,7 +74,10 @@ public final class UsersPage {
     }
 
     public static void show(Visit visit) throws IOException {
-        visit.render("user", new UserForm(find(visit), cluster(visit).managesUsers(), volumeNames(visit)));
+        List<UserInfo> users = visit.api().items(PATH, UserInfo.class);
+        UserInfo user = find(visit, users);
+        String warning = user.findDeletionWarning(users).orElse("");
+        visit.render("user", new UserForm(user, cluster(visit).managesUsers(), volumeNames(visit), warning));
     }
 
     public static Outcome create(Visit visit) throws IOException {
@@ -174,7 +177,8 @@ public final class UsersPage {
             return Outcome.toApply(page(name), NOT_MANAGED, kubectl(cluster, "delete", name));
         }
         visit.api().send("DELETE", path(name));
-        return Outcome.done("users", "User " + name + " is deleted.", ShellLine.of("moorage user rm", name));
+        String command = visit.fields().has("force") ? "moorage user rm --force" : "moorage user rm";
+        return Outcome.done("users", "User " + name + " is deleted.", ShellLine.of(command, name));
     }
 
     private static Outcome withKey(UserInfo user, String text, String command) {
@@ -226,14 +230,14 @@ public final class UsersPage {
 
     /** Returns the name of the user, who must have the state that the form showed. */
     private static String findUnchanged(Visit visit) throws IOException {
-        UserInfo user = find(visit);
+        UserInfo user = find(visit, visit.api().items(PATH, UserInfo.class));
         ShownState.check(visit, "the user", stateOf(user));
         return user.name();
     }
 
-    private static UserInfo find(Visit visit) throws IOException {
+    private static UserInfo find(Visit visit, List<UserInfo> users) {
         String name = visit.required("user");
-        return visit.api().items(PATH, UserInfo.class).stream()
+        return users.stream()
                 .filter(user -> user.name().equals(name))
                 .findFirst()
                 .orElseThrow(() -> Problem.notFound("there is no user '" + name + "'"));

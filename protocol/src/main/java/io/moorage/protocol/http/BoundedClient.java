@@ -41,7 +41,8 @@ import org.apache.hc.core5.util.TimeValue;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * An HTTP/1.1 client for servers that may be broken. No response takes more memory or time than its request allows. Thread-safe.
+ * An HTTP/1.1 client for servers that may be broken: webhooks, token issuers, Vault and object stores. No response takes more memory or
+ * time than its request allows. Thread-safe.
  *
  * <p>The JDK's clients cannot do that: they read any number of 1xx responses and trailers, and a URL connection cannot be aborted while
  * its body drips in. Here {@link BoundedConnection} limits the head and the framing, and {@link BoundedCall} the body and the time.

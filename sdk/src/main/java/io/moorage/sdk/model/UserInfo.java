@@ -2,6 +2,7 @@ package io.moorage.sdk.model;
 
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -77,6 +78,46 @@ public record UserInfo(
 
     /** Whether a user may do something, by which rule, and what opens the volume to everybody. */
     public record Verdict(boolean allowed, String rule, String publicAccess) {}
+
+    /**
+     * Returns a warning if deleting this user may let a person sign in again whom its suspension keeps out. Only the issuer knows the
+     * groups of a person, so every active user of a group counts.
+     *
+     * @param all the users of the cluster
+     */
+    public Optional<String> findDeletionWarning(List<UserInfo> all) {
+        List<UserInfo> others =
+                all.stream().filter(user -> !user.name.equals(name)).toList();
+        List<Subject> people = subjects.stream()
+                .filter(subject -> suspended && subject.kind().equals("User"))
+                .filter(person -> others.stream().noneMatch(user -> user.suspended && user.subjects.contains(person)))
+                .filter(person -> others.stream().anyMatch(user -> user.mayAdmit(person)))
+                .toList();
+        List<String> admitting = others.stream()
+                .filter(user -> people.stream().anyMatch(user::mayAdmit))
+                .map(UserInfo::name)
+                .toList();
+        return people.isEmpty()
+                ? Optional.empty()
+                : Optional.of("the suspension of user " + name + " keeps out "
+                        + enumerate(people.stream().map(Subject::name).toList())
+                        + ", who could then sign in again through a group or subject of "
+                        + (admitting.size() == 1 ? "user " : "the users ") + enumerate(admitting)
+                        + ", unless the issuer has blocked them");
+    }
+
+    private boolean mayAdmit(Subject person) {
+        return !suspended
+                && subjects.stream()
+                        .anyMatch(subject ->
+                                subject.equals(person) || subject.kind().equals("Group"));
+    }
+
+    private static String enumerate(List<String> names) {
+        int shown = Math.min(names.size(), 5);
+        return String.join(", ", names.subList(0, shown))
+                + (shown < names.size() ? " and " + (names.size() - shown) + " more" : "");
+    }
 
     /** Without the secret. */
     @Override

@@ -26,6 +26,7 @@ final class LeaverScene implements AutoCloseable {
         DELETE,
         RECREATE,
         REMOVE_SUBJECT,
+        RESTORE_SUBJECT,
         REMOVE_GRANT,
         DENY_BY_PRINCIPAL,
         DENY_BY_NAME,
@@ -52,6 +53,12 @@ final class LeaverScene implements AutoCloseable {
         boolean hasFirstKey = true;
         boolean isRevoked;
         boolean isSuspended;
+        /** Whether the present user of this name has ever listed the person while it was suspended. */
+        boolean hasSuspended;
+
+        boolean listsPerson() {
+            return exists && hasSubject;
+        }
 
         Account(String name, boolean isPersonal) {
             this.name = name;
@@ -70,6 +77,12 @@ final class LeaverScene implements AutoCloseable {
     private final StaffIssuer issuer;
     private final boolean isByKey;
     private final Account role;
+    /** Lists the person, has no grant, and does not exist until a step suspends or recreates it. */
+    private final Account later;
+
+    /** Whether a user that has suspended the person is gone, so that no step can lift that suspension. */
+    private boolean isEndedForGood;
+
     private String denied = "";
     private String exempt = "";
     private boolean isTrusted = true;
@@ -100,21 +113,34 @@ final class LeaverScene implements AutoCloseable {
                                 .orElseThrow())
                 : DerivedCredentials.ofPerson(
                         volume, issuer, accounts.stream().map(each -> each.name).toList(), role.name);
+        later = new Account(volume + "-later", true);
+        later.exists = false;
+        later.isOriginal = false;
+        later.hasGrant = false;
+        accounts.add(later);
     }
 
+    /** @param userIndex the number of users stands for a user that is newer than the credentials */
     void apply(Revocation step, int userIndex) throws Exception {
         Account user = accounts.get(userIndex);
         String where = "'Principal': '*', 'Condition': {'%s': {'aws:%s': '%s'}}";
         switch (step) {
-            case SUSPEND, RESUME -> user.isSuspended = step == Revocation.SUSPEND;
+            case SUSPEND -> {
+                user.isSuspended = true;
+                user.exists |= user.equals(later);
+            }
+            case RESUME -> user.isSuspended = false;
             case DELETE, RECREATE -> {
                 users.delete(user.name);
                 user.exists = step == Revocation.RECREATE;
                 user.isOriginal = false;
+                isEndedForGood |= user.hasSuspended;
+                user.hasSuspended = false;
+                user.isSuspended = false;
                 // The new user imports the first key.
                 user.hasFirstKey = true;
             }
-            case REMOVE_SUBJECT -> user.hasSubject = false;
+            case REMOVE_SUBJECT, RESTORE_SUBJECT -> user.hasSubject = step == Revocation.RESTORE_SUBJECT;
             case REMOVE_GRANT -> user.hasGrant = false;
             case DENY_BY_PRINCIPAL -> deny(user.name, "", "'Principal': {'AWS': '" + user.name + "'}");
             case DENY_BY_NAME -> deny(user.name, "", where.formatted("StringEquals", "username", user.name));
@@ -155,6 +181,7 @@ final class LeaverScene implements AutoCloseable {
         if (user.exists) {
             store(user);
         }
+        user.hasSuspended |= user.subject.kind() == Subject.Kind.USER && user.listsPerson() && user.isSuspended;
     }
 
     /** The model: whether a credential may read now. */
@@ -170,12 +197,14 @@ final class LeaverScene implements AutoCloseable {
                     && !denied.equals(role.name)
                     && (outlivesRotation ? !role.isRevoked : role.hasFirstKey);
         }
-        List<Account> listing =
-                accounts.stream().filter(each -> each.exists && each.hasSubject).toList();
+        List<Account> listing = accounts.stream().filter(Account::listsPerson).toList();
         Account own = accounts.get(0);
-        boolean isStopped = own.subject.kind() == Subject.Kind.USER
-                && ((listing.contains(own) && own.isSuspended)
-                        || (isDerived && !(listing.contains(own) && own.isOriginal)));
+        boolean isSuspended =
+                listing.stream().anyMatch(each -> each.subject.kind() == Subject.Kind.USER && each.isSuspended);
+        boolean hasLostOwnUser = own.subject.kind() == Subject.Kind.USER && !(own.listsPerson() && own.isOriginal);
+        boolean staysSuspended =
+                isEndedForGood || accounts.stream().anyMatch(each -> each.hasSuspended && !each.listsPerson());
+        boolean isStopped = isSuspended || (isDerived && (hasLostOwnUser || staysSuspended));
         boolean actsAsRole = Set.of(Credential.SESSION, Credential.SESSION_OF_SESSION, Credential.NOTIFICATION)
                 .contains(credential);
         return isTrusted

@@ -7,8 +7,10 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.base.Splitter;
 import io.moorage.it.AuditLines;
 import io.moorage.it.S3Fixture;
+import io.moorage.it.TestUsers;
 import io.moorage.it.access.DerivedCredentials.Credential;
 import io.moorage.it.access.LeaverScene.Revocation;
+import io.moorage.it.console.ConsoleAccessTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -34,7 +36,9 @@ class LeaversProperties {
     private enum Whose {
         PERSON,
         GROUP,
-        KEY
+        KEY,
+        /** A user that has suspended the person, and is newer than the credentials. */
+        SUSPENDED
     }
 
     private record Row(Whose user, List<Revocation> alternatives) {
@@ -48,6 +52,9 @@ class LeaversProperties {
             Map.entry(
                     "delete the person's own user, or remove its subject",
                     new Row(Whose.PERSON, Revocation.DELETE, Revocation.REMOVE_SUBJECT)),
+            Map.entry(
+                    "delete a user that has suspended the person, or remove its subject",
+                    new Row(Whose.SUSPENDED, Revocation.DELETE, Revocation.RECREATE, Revocation.REMOVE_SUBJECT)),
             Map.entry("name any user of the person in a `Deny`", new Row(Whose.PERSON, Revocation.DENY_BY_NAME)),
             Map.entry(
                     "suspend or delete the group's user, or remove its subject or grant",
@@ -67,6 +74,15 @@ class LeaversProperties {
                     "revoke the key, or suspend or delete its user",
                     new Row(Whose.KEY, Revocation.REVOKE_KEY, Revocation.SUSPEND, Revocation.DELETE)),
             Map.entry("rotate the key, and wait for `spec.rotationGrace`", new Row(Whose.KEY, Revocation.ROTATE_KEY)));
+
+    private static final List<Revocation> GRANTING = List.of(Revocation.RESUME, Revocation.RESTORE_SUBJECT);
+    private static final List<Revocation> TIDYING = List.of(
+            Revocation.DELETE,
+            Revocation.RECREATE,
+            Revocation.REMOVE_SUBJECT,
+            Revocation.REMOVE_GRANT,
+            Revocation.SUSPEND,
+            Revocation.ROTATE_KEY);
 
     private static AutoCloseable cluster;
     private static StaffIssuer issuer;
@@ -89,20 +105,71 @@ class LeaversProperties {
         int users = random.nextInt(1, 5);
         try (LeaverScene scene =
                 new LeaverScene(issuer, users, random.nextBoolean(), random.nextInt(users), random.nextInt(4) == 0)) {
-            List<String> steps = new ArrayList<>();
-            Set<Credential> working = Set.of();
+            History history = new History(scene, seed);
             for (int left = random.nextInt(2, 9); left > 0; left--) {
-                Revocation step = List.of(Revocation.values()).get(random.nextInt(Revocation.values().length));
-                int user = random.nextInt(users);
-                steps.add(step + " " + user);
-                working = scene.credentials.workingAfter(() -> scene.apply(step, user));
-                assertThat(working)
-                        .as("seed %d, %s", seed, steps)
-                        .containsExactlyElementsOf(Stream.of(Credential.values())
-                                .filter(scene::mayRead)
-                                .toList());
+                history.take(draw(random, List.of(Revocation.values())), random.nextInt(users + 1));
             }
-            scene.credentials.checkDeliveries(working);
+            scene.credentials.checkDeliveries(history.working);
+        }
+    }
+
+    /** Ends the person's access, and then tidies up. Besides the model, it checks that only a granting step brings a credential back. */
+    @Property(tries = 6, seed = "5", shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
+    void endedAccessStaysEnded(@ForAll long seed) throws Exception {
+        SplittableRandom random = new SplittableRandom(seed);
+        int users = random.nextInt(2, 4);
+        boolean hasOwnUser = random.nextInt(3) == 0;
+        try (LeaverScene scene = new LeaverScene(issuer, users, hasOwnUser, random.nextInt(users), false)) {
+            History history = new History(scene, seed);
+            int suspending = hasOwnUser && random.nextBoolean() ? 0 : users;
+            history.take(Revocation.SUSPEND, suspending);
+            assertThat(history.working).isEmpty();
+            for (int left = random.nextInt(3, 7); left > 0; left--) {
+                Set<Credential> before = history.working;
+                Revocation step = draw(random, random.nextInt(3) == 0 ? GRANTING : TIDYING);
+                history.take(step, random.nextInt(4) == 0 ? random.nextInt(users + 1) : suspending);
+                if (!GRANTING.contains(step)) {
+                    // A token signs in anew at each request.
+                    assertThat(history.working)
+                            .as("%s", history)
+                            .allMatch(each -> before.contains(each)
+                                    || each == Credential.TOKEN_OR_KEY
+                                    || each == Credential.WATCH);
+                }
+            }
+            scene.credentials.checkDeliveries(history.working);
+        }
+    }
+
+    private static Revocation draw(SplittableRandom random, List<Revocation> steps) {
+        return steps.get(random.nextInt(steps.size()));
+    }
+
+    /** Takes steps, and compares the working credentials with the model after each. */
+    private static final class History {
+        private final LeaverScene scene;
+        private final long seed;
+        private final List<String> steps = new ArrayList<>();
+        Set<Credential> working = Set.of();
+
+        History(LeaverScene scene, long seed) {
+            this.scene = scene;
+            this.seed = seed;
+        }
+
+        void take(Revocation step, int user) throws Exception {
+            steps.add(step + " " + user);
+            working = scene.credentials.workingAfter(() -> scene.apply(step, user));
+            assertThat(working)
+                    .as("%s", this)
+                    .containsExactlyElementsOf(Stream.of(Credential.values())
+                            .filter(scene::mayRead)
+                            .toList());
+        }
+
+        @Override
+        public String toString() {
+            return "seed " + seed + ", " + steps;
         }
     }
 
@@ -127,8 +194,15 @@ class LeaversProperties {
             for (Revocation step : row.alternatives()) {
                 try (LeaverScene scene = new LeaverScene(issuer, 2, true, 1, row.user() == Whose.KEY)) {
                     scene.apply(Revocation.REMOVE_GRANT, 0);
-                    all.assertThat(List.copyOf(scene.credentials.workingAfter(
-                                    () -> scene.apply(step, row.user() == Whose.PERSON ? 0 : 1))))
+                    int user = switch (row.user()) {
+                        case PERSON -> 0;
+                        case GROUP, KEY -> 1;
+                        case SUSPENDED -> 2;
+                    };
+                    if (row.user() == Whose.SUSPENDED) {
+                        scene.apply(Revocation.SUSPEND, user);
+                    }
+                    all.assertThat(List.copyOf(scene.credentials.workingAfter(() -> scene.apply(step, user))))
                             .as("%s (%s)", cells.get(0), step)
                             .isEqualTo(staying);
                 }
@@ -156,6 +230,28 @@ class LeaversProperties {
                 assertThat(scene.credentials.workingAfter(() -> scene.apply(Revocation.REMOVE_GRANT, 1)))
                         .isEmpty();
             }
+        }
+    }
+
+    @Example
+    void theCommandAndTheDialogWarnBeforeADeletionThatAdmitsThePerson() throws Exception {
+        try (LeaverScene scene = new LeaverScene(issuer, 1, false, 0, false)) {
+            scene.apply(Revocation.SUSPEND, 1);
+            String user = scene.volume + "-later";
+            String warning = "keeps out ann, who could then sign in again through a group";
+            assertThat(ConsoleAccessTest.send(ConsoleAccessTest.signIn(TestUsers.ADMIN), "GET", "user?user=" + user, "")
+                            .body())
+                    .containsPattern("(?s)<dialog id=\"delete\".*" + warning);
+            assertThat(S3Fixture.moorage(S3Fixture.directory(), 4, "user", "rm", user))
+                    .contains(warning, "--force");
+            assertThat(S3Fixture.users().byName(user)).isPresent();
+
+            assertThat(scene.credentials.workingAfter(
+                            () -> S3Fixture.moorage(S3Fixture.directory(), 0, "user", "rm", "--force", user)))
+                    .containsExactly(Credential.TOKEN_OR_KEY, Credential.WATCH);
+            assertThat(ConsoleAccessTest.send(issuer.signIn(List.of(scene.volume + "-0")), "GET", "volumes", "")
+                            .statusCode())
+                    .isEqualTo(200);
         }
     }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
  * Decides whether a {@link SignIn} is still valid, and as which users. Tokens, watches, logins, sessions, shared links and webhooks all ask
  * here at each use. "When someone leaves" in docs/how-to/sign-in.md has the resulting table.
  *
- * <p>The decision reads only what the server watches or caches anyway. Thread-safe.
+ * <p>The decision reads only what the server watches or caches. Thread-safe.
  */
 @NullMarked
 public final class SignIns {
@@ -28,10 +28,17 @@ public final class SignIns {
 
     private final Users users;
     private final Supplier<List<OidcIssuer>> issuers;
+    private final PastSuspensions suspensions;
 
+    /** Remembers no suspension beyond its user. */
     public SignIns(Users users, Supplier<List<OidcIssuer>> issuers) {
+        this(users, issuers, PastSuspensions.NONE);
+    }
+
+    public SignIns(Users users, Supplier<List<OidcIssuer>> issuers, PastSuspensions suspensions) {
         this.users = users;
         this.issuers = issuers;
+        this.suspensions = suspensions;
     }
 
     /** Signs in the owner of a verified token. */
@@ -104,8 +111,7 @@ public final class SignIns {
         List<User> acting = acting(signIn, named);
         // Earlier releases kept only the users of a person. One that lists a person may list this one.
         boolean mayBeSuspended = named.stream()
-                .anyMatch(user -> user.suspended()
-                        && user.subjects().stream().anyMatch(subject -> subject.kind() == Subject.Kind.USER));
+                .anyMatch(user -> user.suspended() && !user.people().isEmpty());
         boolean hasLostUser = signIn.users().stream()
                 .anyMatch(user -> !user.isEmpty() && !incarnations(named).contains(user));
         if (acting.isEmpty() || mayBeSuspended || hasLostUser) {
@@ -179,15 +185,36 @@ public final class SignIns {
                                     ? "; the issuer has named no groups, so check groupsClaim in spec.api.oidc"
                                     : ""));
         }
+        long suspensionsSeen = signIn.suspensionsSeen();
+        if (!isServiceAccount(signIn)) {
+            if (isResumed) {
+                checkSuspensionsAreLifted(signIn, own);
+            } else {
+                suspensionsSeen = suspensions.position(signIn.name());
+            }
+        }
         return Principal.of(
-                knowsUsers ? signIn : withUsers(signIn, acting, listing, own),
+                knowsUsers ? signIn : withUsers(signIn, acting, listing, own, suspensionsSeen),
                 "token of " + signIn.name() + " by " + signIn.issuer(),
                 acting,
                 listing);
     }
 
+    /** Only the user that has suspended a person can lift that suspension, and only while it lists the person. */
+    private void checkSuspensionsAreLifted(SignIn signIn, List<User> own) throws InvalidTokenException {
+        if (!suspensions.since(signIn.name(), signIn.suspensionsSeen()).stream()
+                .map(Users.Suspension::incarnation)
+                .allMatch(incarnations(own)::contains)) {
+            throw InvalidTokenException.refused(
+                    signIn,
+                    "'" + signIn.name() + "' was suspended after this sign-in, by a StorageUser that is now deleted"
+                            + " or has lost that subject");
+        }
+    }
+
     /** Keeps the listed subjects. Keeps the other groups too if they fit, so that a Deny for a later user of one binds the person. */
-    private static SignIn withUsers(SignIn signIn, List<User> acting, List<User> listing, List<User> own) {
+    private static SignIn withUsers(
+            SignIn signIn, List<User> acting, List<User> listing, List<User> own, long suspensionsSeen) {
         List<Subject> groups = signIn.subjects().stream()
                 .filter(subject -> subject.kind() == Subject.Kind.GROUP)
                 .toList();
@@ -206,7 +233,8 @@ public final class SignIns {
                         .toList(),
                 signIn.trust(),
                 incarnations(acting),
-                incarnations(own));
+                incarnations(own),
+                suspensionsSeen);
     }
 
     private static List<String> incarnations(List<User> some) {

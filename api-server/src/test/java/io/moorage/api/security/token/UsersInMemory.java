@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 
 /** Users in memory. The secret of each access key is {@code secret}. */
 public final class UsersInMemory implements Users {
@@ -45,6 +46,9 @@ public final class UsersInMemory implements Users {
                 .filter(user -> !Collections.disjoint(user.subjects(), subjects))
                 .toList();
     }
+
+    @Override
+    public void onSuspension(Consumer<Suspension> listener) {}
 
     @Override
     public AccessKey create(String name, ClusterRole role, List<AccessGrant> grants, RateLimits limits) {

@@ -1,0 +1,240 @@
+package io.moorage.api.cluster;
+
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.moorage.api.security.token.PastSuspensions;
+import io.moorage.api.users.Users.Suspension;
+import io.moorage.api.volumes.SystemRecords;
+import io.moorage.api.volumes.SystemRecords.Versioned;
+import io.moorage.api.volumes.VolumeAccess;
+import io.moorage.client.MoorageException;
+import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.Hashes;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.ErrorCode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the suspensions of people in the volume {@code system}, with one small record for each person who was ever suspended. A record
+ * never expires, because a webhook does not.
+ *
+ * <p>{@code kubectl} can delete or edit a suspended user at any time, and a finalizer would make that wait for the operator. So each API
+ * server stores every suspension that it sees, and obeys it from memory until it is stored. Storing one twice changes nothing.
+ *
+ * <p>The end of a suspension is stored too. That covers a sign-in during the suspension, at a server that had read the record but had not
+ * seen the user yet.
+ *
+ * <p>A record is cached for 2 s. Without a leader any replica answers, and without a replica the record that this server has last seen.
+ * Thread-safe.
+ */
+@NullMarked
+public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
+    static final int MAX_ENTRIES = 16;
+
+    private static final Logger LOG = LoggerFactory.getLogger(SuspensionRecords.class);
+    private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final Duration READ_DEADLINE = Duration.ofSeconds(1);
+    private static final long RETRY_MS = 1000;
+    private static final int MAX_WRITES = 10;
+
+    record Entry(Suspension suspension, long position) {}
+
+    /** The latest suspension by each user of one person, in the order of their positions. */
+    record History(List<Entry> entries) {
+        static final History EMPTY = new History(List.of());
+
+        long position() {
+            return entries.isEmpty() ? 0 : entries.get(entries.size() - 1).position();
+        }
+
+        History with(Suspension added) {
+            List<Entry> next = new ArrayList<>(entries);
+            next.removeIf(entry -> entry.suspension().uid().equals(added.uid())
+                    && entry.suspension().step() < added.step());
+            if (next.stream().anyMatch(entry -> entry.suspension().uid().equals(added.uid()))) {
+                return this;
+            }
+            next.add(new Entry(added, position() + 1));
+            if (next.size() > MAX_ENTRIES) {
+                // The second entry takes the place of the first. Without an incarnation, no user can lift it.
+                next.remove(0);
+                Suspension oldest = next.get(0).suspension();
+                Suspension lasting = new Suspension(oldest.person(), "", oldest.uid(), oldest.step());
+                next.set(0, new Entry(lasting, next.get(0).position()));
+            }
+            return new History(List.copyOf(next));
+        }
+
+        List<Suspension> since(long position) {
+            return entries.stream()
+                    .filter(entry -> entry.position() > position)
+                    .map(Entry::suspension)
+                    .toList();
+        }
+    }
+
+    /** @param history empty if this server could never read it */
+    private record Cached(Optional<History> history, long readNanos) {
+        long position() {
+            return history.map(History::position).orElse(UNKNOWN);
+        }
+    }
+
+    private final SystemRecords<History> ofLeader;
+    private final SystemRecords<History> ofAnyReplica;
+    private final ConcurrentMap<String, Cached> cached =
+            Caffeine.newBuilder().maximumSize(100_000).<String, Cached>build().asMap();
+
+    /** What this server has seen and not stored yet, by person. The positions of these entries mean nothing. */
+    private final ConcurrentMap<String, History> unsaved = new ConcurrentHashMap<>();
+
+    private final ScheduledExecutorService saver =
+            new ScheduledThreadPoolExecutor(1, DaemonThreads.named("suspensions"));
+    private final AtomicBoolean isSaveDue = new AtomicBoolean();
+
+    public SuspensionRecords(VolumeAccess volumes) {
+        SystemRecords<History> records = new SystemRecords<>(volumes, "suspensions/", History.class);
+        ofLeader = records.readingWith(Consistency.CONSISTENCY_QUORUM, READ_DEADLINE);
+        ofAnyReplica = records.readingWith(Consistency.CONSISTENCY_EVENTUAL, READ_DEADLINE);
+    }
+
+    /** Obeys a suspension from now on, and stores it in the background. Does not block. */
+    public void add(Suspension suspension) {
+        unsaved.merge(suspension.person(), History.EMPTY.with(suspension), (known, first) -> known.with(suspension));
+        scheduleSave(0);
+    }
+
+    private void scheduleSave(long delayMs) {
+        try {
+            if (isSaveDue.compareAndSet(false, true)) {
+                var unused = saver.schedule(this::saveAll, delayMs, TimeUnit.MILLISECONDS);
+            }
+        } catch (RejectedExecutionException e) {
+            LOG.debug("a suspension is not stored, because this server stops");
+        }
+    }
+
+    private void saveAll() {
+        isSaveDue.set(false);
+        unsaved.keySet().forEach(this::trySave);
+        if (!unsaved.isEmpty()) {
+            scheduleSave(RETRY_MS);
+        }
+    }
+
+    private void trySave(String person) {
+        try {
+            save(person);
+        } catch (MoorageException e) {
+            LOG.debug("cannot store a suspension; retrying: {}", Reasons.of(e));
+        }
+    }
+
+    /**
+     * Stores the suspensions of a person that this server has seen.
+     *
+     * @throws MoorageException if the volume {@code system} cannot be written
+     */
+    void save(String person) {
+        History seen = unsaved.get(person);
+        if (seen == null) {
+            return;
+        }
+        for (int attempt = 0; attempt < MAX_WRITES; attempt++) {
+            Optional<Versioned<History>> stored = ofLeader.get(nameOf(person));
+            History before = stored.map(Versioned::value).orElse(History.EMPTY);
+            History after = before;
+            for (Suspension suspension : seen.since(0)) {
+                after = after.with(suspension);
+            }
+            long version = stored.map(Versioned::version).orElse(0L);
+            if (after.equals(before) || ofLeader.put(nameOf(person), after, version)) {
+                remember(person, Optional.of(after));
+                unsaved.remove(person, seen);
+                return;
+            }
+        }
+        throw new MoorageException(
+                ErrorCode.ERROR_CODE_CONFLICT, "other servers store suspensions of '" + person + "' now; retry");
+    }
+
+    @Override
+    public long position(String person) {
+        trySave(person);
+        return read(person).position();
+    }
+
+    @Override
+    public List<Suspension> since(String person, long position) {
+        trySave(person);
+        // A save fills the cache before it empties this map, so this order of reading misses nothing.
+        List<Suspension> found =
+                new ArrayList<>(unsaved.getOrDefault(person, History.EMPTY).since(0));
+        Optional<History> stored = read(person).history();
+        if (stored.isEmpty() && position != UNKNOWN) {
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_UNAVAILABLE,
+                    "it is not known whether '" + person + "' was suspended since signing in, because the volume"
+                            + " 'system' cannot be read; retry, or sign in again",
+                    0,
+                    false,
+                    Duration.ofNanos(MAX_AGE_NANOS),
+                    null);
+        }
+        stored.ifPresent(history -> found.addAll(history.since(position)));
+        return found;
+    }
+
+    /** Blocks for up to 2 s in an outage. While one request renews an entry of the cache, the others use the former value. */
+    private Cached read(String person) {
+        Cached last = cached.get(person);
+        long now = System.nanoTime();
+        if (last != null
+                && (now - last.readNanos() < MAX_AGE_NANOS
+                        || !cached.replace(person, last, new Cached(last.history(), now)))) {
+            return last;
+        }
+        for (SystemRecords<History> reader : List.of(ofLeader, ofAnyReplica)) {
+            try {
+                History history =
+                        reader.get(nameOf(person)).map(Versioned::value).orElse(History.EMPTY);
+                return remember(person, Optional.of(history));
+            } catch (MoorageException e) {
+                LOG.debug("cannot read the suspensions of a person: {}", Reasons.of(e));
+            }
+        }
+        return remember(person, Optional.empty());
+    }
+
+    /** A failed or slow read does not replace a later history. */
+    private Cached remember(String person, Optional<History> history) {
+        return cached.merge(
+                person,
+                new Cached(history, System.nanoTime()),
+                (last, read) ->
+                        read.position() < last.position() ? new Cached(last.history(), read.readNanos()) : read);
+    }
+
+    private static String nameOf(String person) {
+        return HexFormat.of().formatHex(Hashes.sha256(person));
+    }
+
+    @Override
+    public void close() {
+        saver.shutdownNow();
+    }
+}

@@ -1,0 +1,103 @@
+package io.moorage.it.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.moorage.api.cluster.SuspensionRecords;
+import io.moorage.api.security.token.PastSuspensions;
+import io.moorage.api.users.Users.Suspension;
+import io.moorage.api.volumes.VolumeAccess;
+import io.moorage.client.MoorageException;
+import io.moorage.it.S3Fixture;
+import io.moorage.protocol.v1.ErrorCode;
+import java.time.Duration;
+import java.util.UUID;
+import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** What API servers know of a suspension after its user is gone: after a restart, with a slow watch, and in an outage. */
+@NullMarked
+@ExtendWith(S3Fixture.class)
+class SuspensionsAcrossServersTest {
+    private final String person = "person-" + UUID.randomUUID();
+    private final Suspension begin = new Suspension(person, "leaver", "uid", 2);
+    private final Suspension end = new Suspension(person, "leaver", "uid", 3);
+    private final SuspensionRecords first = startServer();
+    private final SuspensionRecords second = startServer();
+    private volatile boolean isDown;
+
+    private SuspensionRecords startServer() {
+        return new SuspensionRecords(new VolumeAccess(
+                S3Fixture.plane(),
+                volume -> {
+                    if (isDown) {
+                        throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, "no replica answers");
+                    }
+                    return S3Fixture.client().store(volume);
+                },
+                S3Fixture.client()::kv));
+    }
+
+    @AfterEach
+    void stop() {
+        first.close();
+        second.close();
+    }
+
+    private void awaitAtSecond(long signIn, Suspension expected) {
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(second.since(person, signIn)).containsExactly(expected));
+    }
+
+    @Test
+    void aServerThatHasNotSeenTheUserLearnsOfItsSuspension() {
+        long before = second.position(person);
+        first.add(begin);
+        awaitAtSecond(before, begin);
+
+        long during = second.position(person);
+        first.add(end);
+        awaitAtSecond(during, end);
+    }
+
+    @Test
+    void aLateReportOfTheSameSuspensionEndsNoLaterSignIn() {
+        first.add(begin);
+        first.add(end);
+        long after = first.position(person);
+        second.add(begin);
+        second.add(end);
+        assertThat(second.since(person, after)).isEmpty();
+        assertThat(second.since(person, 0)).containsExactly(end);
+    }
+
+    @Test
+    void anOutageRevivesNothingAndStillAdmitsNewSignIns() {
+        long before = first.position(person);
+        isDown = true;
+        first.add(end);
+        assertThat(first.since(person, before)).containsExactly(end);
+        assertThatThrownBy(() -> second.since(person, before)).hasMessageContaining("sign in again");
+        long during = second.position(person);
+        assertThat(during).isEqualTo(PastSuspensions.UNKNOWN);
+        assertThat(second.since(person, during)).isEmpty();
+
+        isDown = false;
+        awaitAtSecond(during, end);
+    }
+
+    @Test
+    void aFullHistoryKeepsItsOldestSignInsEnded() {
+        for (int user = 0; user < 40; user++) {
+            first.add(new Suspension(person, "user-" + user, "uid-" + user, 2));
+        }
+        long after = first.position(person);
+        assertThat(second.since(person, 0))
+                .hasSizeLessThan(40)
+                .anyMatch(each -> each.incarnation().isEmpty());
+        assertThat(second.since(person, after)).isEmpty();
+    }
+}
