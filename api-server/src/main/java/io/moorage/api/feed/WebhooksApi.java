@@ -111,10 +111,12 @@ public final class WebhooksApi {
 
     /** Finds a webhook that the sender may see; the others do not exist for it. */
     private Webhook find(HttpExchange exchange) {
-        return webhooks.get(recordName(exchange))
-                .map(Versioned::value)
-                .filter(webhook -> maySee(exchange, webhook))
-                .orElseThrow(() -> notFound(exchange));
+        Webhook webhook = webhooks.get(recordName(exchange)).map(Versioned::value).orElseThrow(() -> notFound(exchange));
+        if (!maySee(exchange, webhook)) {
+            exchange.audit().setRefused("no grant shows the webhook");
+            throw notFound(exchange);
+        }
+        return webhook;
     }
 
     /** Owners and administrators also see a webhook that a policy has paused, and so the reason. */

@@ -103,11 +103,11 @@ public final class AuditLog {
             root.audit().calls = new ConsoleCalls();
         }
         boolean isWanted = reads || details.isChange;
-        boolean mayBeRefused = status >= 400 || details.refusal != null || !details.keys.isEmpty() || details.omitted != null;
-        if (!(isWanted || mayBeRefused) || !log.isInfoEnabled()) {
+        boolean hasParts = !details.keys.isEmpty() || details.calls != null;
+        AuditOutcome outcome = AuditOutcome.of(exchange, status);
+        if (!(isWanted || hasParts || outcome.isRefusal()) || !log.isInfoEnabled()) {
             return;
         }
-        AuditOutcome outcome = AuditOutcome.of(exchange, status);
         AuditLine own = new AuditLine(
                 exchange.action(), details.operation, names.path(exchange), names.resource(exchange), "", shown(outcome, exchange.authorizer()));
         if (root != exchange && !isCallWritten(exchange, own, root.audit().calls)) {

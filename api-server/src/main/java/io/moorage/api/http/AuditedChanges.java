@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class AuditedChanges {
     private static final Set<String> PLAIN = Set.of(
-            "name", "clusterRole", "grants", "subjects", "log.level", "maintenance", "node", "lost", "format", "size", "consistency",
+            "name", "from", "clusterRole", "grants", "subjects", "log.level", "maintenance", "node", "lost", "format", "size", "consistency",
             "compression", "erasureCoding", "versioning", "historyWindow", "role", "deletionPolicy", "cloneFrom.volume",
             "cloneFrom.snapshot", "cloneFrom.at", "replicateTo.site", "replicateTo.volume", "objectLock.defaultRetention.mode",
             "s3.owner", "s3.acls.grants");
@@ -69,15 +69,14 @@ final class AuditedChanges {
     }
 
     private void compare(String path, JsonNode before, JsonNode after) {
-        // Nodes of the same number differ by their Java type.
-        if (before.equals(after) || (before.isNumber() && before.asText().equals(after.asText()))) {
+        if (isSame(before, after)) {
             return;
         }
         int count = changes.size();
         if ((before.isObject() || after.isObject()) && !MAPS.contains(path)) {
             compareFields(path + ".", before, after);
             // An empty object may be a setting by itself.
-            if (changes.size() > count || (before.isObject() && after.isObject())) {
+            if (isPartial || changes.size() > count || (before.isObject() && after.isObject())) {
                 return;
             }
         }
@@ -86,6 +85,14 @@ final class AuditedChanges {
             change.set("from", shown(path, before));
         }
         change.set("to", shown(path, after));
+    }
+
+    /** Nodes of the same number differ by their Java type. A request removes a limit by 0, and an answer omits such a limit. */
+    private boolean isSame(JsonNode before, JsonNode after) {
+        if (after.isNumber()) {
+            return after.asText().equals(before.isNull() && knowsFormer && isPartial ? "0" : before.asText());
+        }
+        return before.equals(after);
     }
 
     private static JsonNode shown(String path, JsonNode value) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class ConsoleCalls {
-    /** A selection has fewer rows. */
+    /** Beyond this number, a refusal replaces the last one. */
     private static final int MAX_WAITING = 1000;
 
     private final List<AuditLine> waiting = new ArrayList<>();

@@ -502,6 +502,8 @@ class AuditedOperationsTest {
             if (call.status() >= 400) {
                 expectNoEffect(example, "audit-ui", before);
             }
+            // The form for a user sends all fields.
+            oracle.expect(call, !words[2].equals("user") || call.changedFields().equals(Set.of("clusterRole")), "only the changed field");
         }
         admin.send("DELETE", "/storage/volumes/audit-ui?force=true", null);
     }
