@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.moorage.admin.control.RateLimits;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.UserChange;
-import io.moorage.admin.control.RateLimits;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,7 +41,8 @@ public final class AuditOracle implements AutoCloseable {
         /** Returns the first components of the fields that the lines call changed. */
         public Set<String> changedFields() {
             Set<String> names = new TreeSet<>();
-            lines.forEach(line -> line.path("changes").fieldNames().forEachRemaining(path -> names.add(path.split("\\.", 2)[0])));
+            lines.forEach(line ->
+                    line.path("changes").fieldNames().forEachRemaining(path -> names.add(path.split("\\.", 2)[0])));
             return names;
         }
     }
@@ -62,7 +63,13 @@ public final class AuditOracle implements AutoCloseable {
     public static void setSuspended(TestUsers users, AccessKey key, boolean isSuspended) {
         users.update(
                 key.user().name(),
-                new UserChange(Optional.empty(), Optional.empty(), Optional.empty(), Optional.of(isSuspended), RateLimits.Update.NOTHING, present -> {}));
+                new UserChange(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(isSuspended),
+                        RateLimits.Update.NOTHING,
+                        present -> {}));
     }
 
     /** Returns the fields in which two objects differ. */
@@ -131,7 +138,10 @@ public final class AuditOracle implements AutoCloseable {
             expect(call, call.field("allowed").equals("false"), "allowed false");
             // A malformed request of a known user may fail before any rule is asked.
             boolean isMalformed = call.status() == 400 && !call.field("user").isEmpty();
-            expect(call, call.field("outcome").matches(isMalformed ? "refused|failed" : "refused"), "the outcome refused");
+            expect(
+                    call,
+                    call.field("outcome").matches(isMalformed ? "refused|failed" : "refused"),
+                    "the outcome refused");
             expect(call, call.field("person").equals(person), "the person '" + person + "'");
             expect(call, call.field("resource").contains(resource), "the resource " + resource);
             expectStatus(call);
@@ -140,11 +150,14 @@ public final class AuditOracle implements AutoCloseable {
 
     /** Checks a change that its caller may make. It has one line for each resource. */
     public void expectChange(Call call, String person, String resource) {
-        Set<String> resources =
-                call.lines().stream().map(line -> line.path("resource").asText()).collect(Collectors.toSet());
+        Set<String> resources = call.lines().stream()
+                .map(line -> line.path("resource").asText())
+                .collect(Collectors.toSet());
         expect(call, !resources.isEmpty() && resources.size() == call.lines().size(), "one line for each resource");
         // A page of the console has the status 200 also if its call got 202.
-        String outcome = call.status() == 202 || (call.field("status").equals("202") && !call.field("via").isEmpty())
+        String outcome = call.status() == 202
+                        || (call.field("status").equals("202")
+                                && !call.field("via").isEmpty())
                 ? "accepted"
                 : call.status() < 400 ? "done" : call.status() == 500 || call.status() == 503 ? "unknown" : "failed";
         for (JsonNode line : call.lines()) {
@@ -158,7 +171,10 @@ public final class AuditOracle implements AutoCloseable {
 
     /** Only an answer that hides a failure, or a page that shows the result of a call, may have another status than its line. */
     private void expectStatus(Call call) {
-        expect(call, call.status() < 400 || call.field("status").equals(Integer.toString(call.status())), "the same status");
+        expect(
+                call,
+                call.status() < 400 || call.field("status").equals(Integer.toString(call.status())),
+                "the same status");
     }
 
     @Override

@@ -111,7 +111,8 @@ public final class WebhooksApi {
 
     /** Finds a webhook that the sender may see; the others do not exist for it. */
     private Webhook find(HttpExchange exchange) {
-        Webhook webhook = webhooks.get(recordName(exchange)).map(Versioned::value).orElseThrow(() -> notFound(exchange));
+        Webhook webhook =
+                webhooks.get(recordName(exchange)).map(Versioned::value).orElseThrow(() -> notFound(exchange));
         if (!maySee(exchange, webhook)) {
             exchange.audit().setRefused("no grant shows the webhook");
             throw notFound(exchange);

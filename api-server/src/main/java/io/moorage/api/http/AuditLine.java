@@ -18,7 +18,8 @@ record AuditLine(String action, String operation, String path, String resource, 
 
     /** Returns the line of a request to the console that has ended as one of its calls has. */
     AuditLine endedBy(AuditLine call) {
-        boolean isPreciser = resource.isEmpty() || !(call.resource.isEmpty() || call.resource.equals(AuditedNames.CLUSTER));
+        boolean isPreciser =
+                resource.isEmpty() || !(call.resource.isEmpty() || call.resource.equals(AuditedNames.CLUSTER));
         return new AuditLine(action, operation, path, isPreciser ? call.resource : resource, version, call.outcome);
     }
 
@@ -68,7 +69,10 @@ record AuditLine(String action, String operation, String path, String resource, 
 
     private static void addEffects(Fields json, AuditDetails details) {
         if (details.after != null && details.isChange) {
-            json.tree("changes", AuditedChanges.between(details.before, details.after, details.isAfterPartial).toString());
+            json.tree(
+                    "changes",
+                    AuditedChanges.between(details.before, details.after, details.isAfterPartial)
+                            .toString());
         }
         json.textIfPresent("issued", details.issued);
         if (details.expires != null) {
@@ -122,7 +126,13 @@ record AuditLine(String action, String operation, String path, String resource, 
                 char c = text.charAt(i);
                 boolean isQuoted = c == '"' || c == '\\';
                 // A pair of surrogates takes 4 bytes, and is never cut.
-                bytes += isControl(c) ? ESCAPE_BYTES : isPlain(c) ? 1 : c < 0x800 ? 2 : Character.isHighSurrogate(c) ? 4 : Character.isLowSurrogate(c) ? 0 : 3;
+                bytes += isControl(c)
+                        ? ESCAPE_BYTES
+                        : isPlain(c)
+                                ? 1
+                                : c < 0x800
+                                        ? 2
+                                        : Character.isHighSurrogate(c) ? 4 : Character.isLowSurrogate(c) ? 0 : 3;
                 if (bytes > maxBytes) {
                     line.append("...");
                     return;

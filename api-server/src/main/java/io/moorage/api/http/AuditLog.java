@@ -13,8 +13,8 @@ import ch.qos.logback.core.rolling.RolloverFailure;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.util.FileSize;
 import io.moorage.api.config.ApiConfig;
-import io.moorage.api.security.Authorizer.Decision;
 import io.moorage.api.security.Authorizer;
+import io.moorage.api.security.Authorizer.Decision;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -109,7 +109,12 @@ public final class AuditLog {
             return;
         }
         AuditLine own = new AuditLine(
-                exchange.action(), details.operation, names.path(exchange), names.resource(exchange), "", shown(outcome, exchange.authorizer()));
+                exchange.action(),
+                details.operation,
+                names.path(exchange),
+                names.resource(exchange),
+                "",
+                shown(outcome, exchange.authorizer()));
         if (root != exchange && !isCallWritten(exchange, own, root.audit().calls)) {
             return;
         }
@@ -119,7 +124,8 @@ public final class AuditLog {
             }
         }
         if (root == exchange && details.omitted != null) {
-            AuditLine summary = new AuditLine(own.action(), own.operation(), own.path(), "", "", details.omitted.outcome());
+            AuditLine summary =
+                    new AuditLine(own.action(), own.operation(), own.path(), "", "", details.omitted.outcome());
             write(exchange, root, summary, details.failedLines - MAX_FAILED_KEYS);
         }
     }
@@ -164,9 +170,16 @@ public final class AuditLog {
             String scope = key.volume() + ":" + key.key();
             // The request remembers its first denial, which says nothing about its other keys.
             boolean isOwnRule = authorizer.lastDecision().allowed() || scope.equals(authorizer.lastScope());
-            AuditOutcome outcome = outcomeOfKey(key.status(), exchange, own, isOwnRule ? authorizer.lastDecision() : null);
+            AuditOutcome outcome =
+                    outcomeOfKey(key.status(), exchange, own, isOwnRule ? authorizer.lastDecision() : null);
             String operation = key.operation().isEmpty() ? own.operation() : key.operation();
-            lines.add(new AuditLine(own.action(), operation, own.path(), names.shown(scope), key.version(), shown(outcome, authorizer)));
+            lines.add(new AuditLine(
+                    own.action(),
+                    operation,
+                    own.path(),
+                    names.shown(scope),
+                    key.version(),
+                    shown(outcome, authorizer)));
         }
         return lines;
     }
@@ -184,7 +197,11 @@ public final class AuditLog {
             return outcome;
         }
         String scope = authorizer.lastScope();
-        return new AuditOutcome(outcome.kind(), outcome.status(), outcome.isAllowed(), outcome.rule().replace(scope, names.shown(scope)));
+        return new AuditOutcome(
+                outcome.kind(),
+                outcome.status(),
+                outcome.isAllowed(),
+                outcome.rule().replace(scope, names.shown(scope)));
     }
 
     private void writeOrOmit(HttpExchange exchange, HttpExchange root, AuditLine line) {

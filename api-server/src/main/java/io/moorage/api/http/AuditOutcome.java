@@ -54,7 +54,8 @@ record AuditOutcome(Kind kind, int status, boolean isAllowed, String rule) {
     static AuditOutcome ofKey(int status, boolean isChange, @Nullable Decision decision) {
         Kind kind = kindOf(status, isChange);
         boolean isAllowed = kind != Kind.REFUSED;
-        return new AuditOutcome(kind, status, isAllowed, decision != null && decision.allowed() == isAllowed ? decision.rule() : "");
+        return new AuditOutcome(
+                kind, status, isAllowed, decision != null && decision.allowed() == isAllowed ? decision.rule() : "");
     }
 
     private static Kind kindOf(int status, boolean isChange) {
@@ -99,7 +100,8 @@ record AuditOutcome(Kind kind, int status, boolean isAllowed, String rule) {
         Authorizer authorizer = exchange.authorizer();
         Kind kind = mayHaveEffect ? Kind.UNKNOWN : Kind.FAILED;
         if (!authorizer.lastScope().isEmpty() || exchange.audit().calls != null) {
-            return new AuditOutcome(kind, status, true, authorizer.lastDecision().rule());
+            return new AuditOutcome(
+                    kind, status, true, authorizer.lastDecision().rule());
         }
         if (authorizer.principal().isAnonymous()) {
             return new AuditOutcome(Kind.FAILED, status, false, "");
@@ -109,7 +111,9 @@ record AuditOutcome(Kind kind, int status, boolean isAllowed, String rule) {
             return new AuditOutcome(kind, status, true, "");
         }
         // A caller without rights is told that the volume does not exist.
-        return status == NOT_FOUND ? refused(status, "no grant shows the volume") : new AuditOutcome(kind, status, false, "");
+        return status == NOT_FOUND
+                ? refused(status, "no grant shows the volume")
+                : new AuditOutcome(kind, status, false, "");
     }
 
     private static boolean maySee(Authorizer authorizer, String volume) {
@@ -131,7 +135,9 @@ record AuditOutcome(Kind kind, int status, boolean isAllowed, String rule) {
             return null;
         }
         Throwable cause = failure instanceof LimitExceededException ? failure : failure.getCause();
-        if (cause instanceof LimitExceededException || cause instanceof InvalidTokenException || cause instanceof KeyRefusal) {
+        if (cause instanceof LimitExceededException
+                || cause instanceof InvalidTokenException
+                || cause instanceof KeyRefusal) {
             return Reasons.of(cause);
         }
         return hasCode(failure, ErrorCode.ERROR_CODE_LOCKED) ? "Object Lock" : null;

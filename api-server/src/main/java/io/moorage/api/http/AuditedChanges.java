@@ -19,10 +19,32 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class AuditedChanges {
     private static final Set<String> PLAIN = Set.of(
-            "name", "from", "clusterRole", "grants", "subjects", "log.level", "maintenance", "node", "lost", "format", "size", "consistency",
-            "compression", "erasureCoding", "versioning", "historyWindow", "role", "deletionPolicy", "cloneFrom.volume",
-            "cloneFrom.snapshot", "cloneFrom.at", "replicateTo.site", "replicateTo.volume", "objectLock.defaultRetention.mode",
-            "s3.owner", "s3.acls.grants");
+            "name",
+            "from",
+            "clusterRole",
+            "grants",
+            "subjects",
+            "log.level",
+            "maintenance",
+            "node",
+            "lost",
+            "format",
+            "size",
+            "consistency",
+            "compression",
+            "erasureCoding",
+            "versioning",
+            "historyWindow",
+            "role",
+            "deletionPolicy",
+            "cloneFrom.volume",
+            "cloneFrom.snapshot",
+            "cloneFrom.at",
+            "replicateTo.site",
+            "replicateTo.volume",
+            "objectLock.defaultRetention.mode",
+            "s3.owner",
+            "s3.acls.grants");
 
     /** The names in these maps are the user's text, and have no limit. */
     private static final Set<String> MAPS = Set.of("labels", "s3.tags");

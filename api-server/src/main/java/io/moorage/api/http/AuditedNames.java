@@ -32,7 +32,9 @@ record AuditedNames(Predicate<String> isEncrypted) {
 
     /** Returns the volume that a request addresses; "" if there is none. */
     static String volume(HttpExchange exchange) {
-        return exchange.audit().volume.isEmpty() ? parameters(exchange).getOrDefault("volume", "") : exchange.audit().volume;
+        return exchange.audit().volume.isEmpty()
+                ? parameters(exchange).getOrDefault("volume", "")
+                : exchange.audit().volume;
     }
 
     private static Map<String, String> parameters(HttpExchange exchange) {
@@ -57,7 +59,9 @@ record AuditedNames(Predicate<String> isEncrypted) {
         String route = exchange.operation();
         int start = route.indexOf('{');
         String first = start < 0 ? "" : route.substring(start + 1, route.indexOf('}'));
-        return KINDS.containsKey(first) ? KINDS.get(first) + "/" + parameters(exchange).get(first) : scope;
+        return KINDS.containsKey(first)
+                ? KINDS.get(first) + "/" + parameters(exchange).get(first)
+                : scope;
     }
 
     /** Returns the part of the path that the final * of its route matches. */

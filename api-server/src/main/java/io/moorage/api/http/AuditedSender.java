@@ -26,19 +26,25 @@ record AuditedSender(String user, String person, String issuer, String claimedPe
         SignIn signIn = principal.signIn();
         if (!principal.isAnonymous()) {
             return new AuditedSender(
-                    principal.name(), signIn.usedToken() ? signIn.name() : principal.name(), signIn.issuer(), "", principal.credential());
+                    principal.name(),
+                    signIn.usedToken() ? signIn.name() : principal.name(),
+                    signIn.issuer(),
+                    "",
+                    principal.credential());
         }
         Throwable failure = exchange.audit().failure;
         Throwable cause = failure == null ? null : failure.getCause();
         if (cause instanceof KeyRefusal key) {
             String id = key.accessKeyId();
             String owner = ownerOfKey.apply(id);
-            String credential = owner.isEmpty() && !GENERATED_ID.matcher(id).matches() ? "unknown access key" : "access key " + id;
+            String credential =
+                    owner.isEmpty() && !GENERATED_ID.matcher(id).matches() ? "unknown access key" : "access key " + id;
             return new AuditedSender("", key.isProven() ? owner : "", "", key.isProven() ? "" : owner, credential);
         }
         signIn = cause instanceof InvalidTokenException token ? token.signIn() : exchange.audit().signer;
         if (signIn.usedToken()) {
-            return new AuditedSender("", signIn.name(), signIn.issuer(), "", "token of " + signIn.name() + " by " + signIn.issuer());
+            return new AuditedSender(
+                    "", signIn.name(), signIn.issuer(), "", "token of " + signIn.name() + " by " + signIn.issuer());
         }
         if (!signIn.name().isEmpty()) {
             return new AuditedSender("", ownerOfKey.apply(signIn.name()), "", "", "access key " + signIn.name());

@@ -10,13 +10,13 @@ import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.it.AuditLines;
-import io.moorage.it.AuditOracle.Call;
 import io.moorage.it.AuditOracle;
+import io.moorage.it.AuditOracle.Call;
 import io.moorage.it.RestClient;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
-import io.moorage.it.console.ConsoleAccessTest.Login;
 import io.moorage.it.console.ConsoleAccessTest;
+import io.moorage.it.console.ConsoleAccessTest.Login;
 import io.moorage.it.s3.S3Clients;
 import io.moorage.protocol.PercentCoding;
 import java.net.InetAddress;
@@ -101,21 +101,32 @@ class AuditTest {
     @Test
     void refusalsWithinASuccessHaveTheirOwnLines() throws Exception {
         S3Fixture.volume("audit-parts");
-        AccessKey key = S3Fixture.users().create("audit-parts", ClusterRole.NONE, List.of(new AccessGrant("audit-parts", "mine/", AccessGrant.Access.READ_WRITE)));
+        AccessKey key = S3Fixture.users()
+                .create(
+                        "audit-parts",
+                        ClusterRole.NONE,
+                        List.of(new AccessGrant("audit-parts", "mine/", AccessGrant.Access.READ_WRITE)));
         RestClient user = new RestClient(S3Fixture.api().toString(), TestUsers.basic(key));
         Login login = ConsoleAccessTest.signIn(key);
         String batch = "{\"files\": [{\"key\": \"mine/a\"}, {\"key\": \"other\"}]}";
         String deletion = "<Delete><Object><Key>mine/a</Key></Object><Object><Key>other</Key></Object></Delete>";
-        Callable<Integer> put = () -> user.send("POST", "/storage/volumes/audit-parts/batch", batch).statusCode();
+        Callable<Integer> put = () ->
+                user.send("POST", "/storage/volumes/audit-parts/batch", batch).statusCode();
         try (AuditOracle oracle = oracle()) {
             for (Callable<Integer> request : List.<Callable<Integer>>of(
                     put,
-                    () -> ConsoleAccessTest.send(login, "POST", "selection-delete?volume=audit-parts", "confirm=delete&item=mine/a&item=other").statusCode(),
+                    () -> ConsoleAccessTest.send(
+                                    login,
+                                    "POST",
+                                    "selection-delete?volume=audit-parts",
+                                    "confirm=delete&item=mine/a&item=other")
+                            .statusCode(),
                     () -> signed(key, "s3", "POST", "audit-parts?delete", deletion))) {
                 Call call = oracle.call("two keys", request);
                 assertThat(call.status()).isEqualTo(200);
                 assertThat(call.lines())
-                        .map(line -> line.path("resource").asText() + " " + line.path("allowed") + " " + line.path("outcome").asText())
+                        .map(line -> line.path("resource").asText() + " " + line.path("allowed") + " "
+                                + line.path("outcome").asText())
                         .containsExactly("audit-parts:mine/a true done", "audit-parts:other false refused");
             }
         } finally {
@@ -136,7 +147,9 @@ class AuditTest {
                 Call call = await().atMost(Duration.ofMinutes(1))
                         .pollInSameThread()
                         .pollInterval(Duration.ofMillis(1))
-                        .until(() -> oracle.call("a read", request.getValue()), each -> each.status() == request.getKey());
+                        .until(
+                                () -> oracle.call("a read", request.getValue()),
+                                each -> each.status() == request.getKey());
                 oracle.expectRefusal(call, "audit-hasty", "");
                 assertThat(call.field("rule")).contains("raise the limit");
             }
@@ -150,12 +163,28 @@ class AuditTest {
         try (AuditOracle oracle = oracle()) {
             for (URI port : List.of(S3Fixture.api(), S3Fixture.endpoint())) {
                 RestClient client = new RestClient(port.toString(), "");
-                oracle.expectRefusal(oracle.call("an overridden method", () -> client.send("GET", "/kv/audit/k", null, "X-HTTP-Method-Override", "DELETE").statusCode()), "", "");
+                oracle.expectRefusal(
+                        oracle.call(
+                                "an overridden method",
+                                () -> client.send("GET", "/kv/audit/k", null, "X-HTTP-Method-Override", "DELETE")
+                                        .statusCode()),
+                        "",
+                        "");
             }
-            RestClient malformed = new RestClient(S3Fixture.endpoint().toString(), "AWS4-HMAC-SHA256 " + oracle.secret("hidden"));
-            oracle.expectRefusal(oracle.call("a malformed signature", () -> malformed.send("GET", "/audit/k", null).statusCode()), "", "audit:k");
-            Call unrouted = oracle.call("no route", () -> rest.send("DELETE", "/nothing", null).statusCode());
-            assertThat(unrouted.lines()).singleElement().asString().contains("\"allowed\":false", "\"outcome\":\"failed\"");
+            RestClient malformed =
+                    new RestClient(S3Fixture.endpoint().toString(), "AWS4-HMAC-SHA256 " + oracle.secret("hidden"));
+            oracle.expectRefusal(
+                    oracle.call(
+                            "a malformed signature",
+                            () -> malformed.send("GET", "/audit/k", null).statusCode()),
+                    "",
+                    "audit:k");
+            Call unrouted = oracle.call(
+                    "no route", () -> rest.send("DELETE", "/nothing", null).statusCode());
+            assertThat(unrouted.lines())
+                    .singleElement()
+                    .asString()
+                    .contains("\"allowed\":false", "\"outcome\":\"failed\"");
         }
     }
 
@@ -168,14 +197,17 @@ class AuditTest {
             for (boolean isSuspended : List.of(false, true)) {
                 AuditOracle.setSuspended(S3Fixture.users(), key, isSuspended);
                 for (Call call : List.of(
-                        oracle.call("REST", () -> stranger.send("GET", FILES, null).statusCode()),
+                        oracle.call(
+                                "REST", () -> stranger.send("GET", FILES, null).statusCode()),
                         oracle.call("S3", () -> signed(guess, "s3", "GET", "audit", "")))) {
                     oracle.expectRefusal(call, "", "audit");
                     assertThat(call.field("claimedPerson")).isEqualTo("audit-framed");
                 }
             }
             for (AccessKey each : List.of(key, guess)) {
-                assertThat(SecretsScene.signed(AwsBasicCredentials.create(each.id(), each.secret()), "s3", "GET", "audit", "")).contains("InvalidAccessKeyId");
+                assertThat(SecretsScene.signed(
+                                AwsBasicCredentials.create(each.id(), each.secret()), "s3", "GET", "audit", ""))
+                        .contains("InvalidAccessKeyId");
             }
         } finally {
             S3Fixture.users().delete("audit-framed");
@@ -187,7 +219,9 @@ class AuditTest {
         String name = "a\"\\\n\u001b\u009b\u2028é€\uD83D\uDE00";
         try (AuditOracle oracle = oracle()) {
             for (String key : List.of(name, name.repeat(30))) {
-                Call call = oracle.call("a name", () -> signed(S3Fixture.bob(), "s3", "DELETE", "audit/" + PercentCoding.encode(key), ""));
+                Call call = oracle.call(
+                        "a name",
+                        () -> signed(S3Fixture.bob(), "s3", "DELETE", "audit/" + PercentCoding.encode(key), ""));
                 assertThat("audit:" + key).startsWith(call.field("resource").replace("...", ""));
                 assertThat(call.field("resource")).contains(name);
             }
@@ -199,8 +233,10 @@ class AuditTest {
         return new AuditOracle(S3Fixture.api().toString(), S3Fixture.endpoint().toString());
     }
 
-    private static int signed(AccessKey key, String service, String method, String target, String body) throws Exception {
-        String answer = SecretsScene.signed(AwsBasicCredentials.create(key.id(), key.secret()), service, method, target, body);
+    private static int signed(AccessKey key, String service, String method, String target, String body)
+            throws Exception {
+        String answer =
+                SecretsScene.signed(AwsBasicCredentials.create(key.id(), key.secret()), service, method, target, body);
         return Integer.parseInt(answer.substring(0, 3));
     }
 

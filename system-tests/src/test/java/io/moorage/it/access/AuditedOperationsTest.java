@@ -158,7 +158,8 @@ class AuditedOperationsTest {
 
     private static final List<StaffIssuer> ISSUER = new ArrayList<>();
 
-    private final AuditOracle oracle = new AuditOracle(S3Fixture.api().toString(), S3Fixture.endpoint().toString());
+    private final AuditOracle oracle =
+            new AuditOracle(S3Fixture.api().toString(), S3Fixture.endpoint().toString());
     private final RestClient admin = new RestClient(S3Fixture.api().toString());
     private final Map<String, String> learned = new HashMap<>();
 
@@ -167,7 +168,8 @@ class AuditedOperationsTest {
         TestUsers users = S3Fixture.users();
         AccessKey leaver = users.create("audit-leaver", ClusterRole.ADMIN, List.of());
         for (AccessKey key : List.of(TestUsers.ADMIN, S3Fixture.bob(), leaver)) {
-            String session = SecretsScene.signed(AwsBasicCredentials.create(key.id(), key.secret()), "sts", "POST", "?Action=AssumeRole", "");
+            String session = SecretsScene.signed(
+                    AwsBasicCredentials.create(key.id(), key.secret()), "sts", "POST", "?Action=AssumeRole", "");
             CALLERS.add(new Caller(key.user().name(), key, sessionIn(session), ConsoleAccessTest.signIn(key)));
         }
         AuditOracle.setSuspended(users, leaver, true);
@@ -175,13 +177,19 @@ class AuditedOperationsTest {
         StaffIssuer issuer = new StaffIssuer();
         ISSUER.add(issuer);
         users.add(GROUP, ClusterRole.ADMIN, List.of(), List.of(new Subject(Subject.Kind.GROUP, GROUP)));
-        AccessKey ann = users.add("audit-ann", ClusterRole.ADMIN, List.of(), List.of(new Subject(Subject.Kind.USER, "ann")));
-        CALLERS.add(new Caller("ann", ann, sessionIn(exchange("POST", issuer.token(List.of(GROUP)))), issuer.signIn(List.of(GROUP))));
+        AccessKey ann =
+                users.add("audit-ann", ClusterRole.ADMIN, List.of(), List.of(new Subject(Subject.Kind.USER, "ann")));
+        CALLERS.add(new Caller(
+                "ann", ann, sessionIn(exchange("POST", issuer.token(List.of(GROUP)))), issuer.signIn(List.of(GROUP))));
         AuditOracle.setSuspended(users, ann, true);
 
         // The stranger has mixed up the id and the secret.
         AccessKey unknown = new AccessKey("hidden-text", "x", leaver.user());
-        CALLERS.add(new Caller("", unknown, AwsSessionCredentials.create("ASIAX", "x", "hidden-text"), new Login("a=b", "hidden-text")));
+        CALLERS.add(new Caller(
+                "",
+                unknown,
+                AwsSessionCredentials.create("ASIAX", "x", "hidden-text"),
+                new Login("a=b", "hidden-text")));
     }
 
     @AfterAll
@@ -215,21 +223,43 @@ class AuditedOperationsTest {
 
     private static AwsCredentials sessionIn(String answer) {
         return AwsSessionCredentials.create(
-                WayOut.found(answer, "<AccessKeyId>([^<]+)"), WayOut.found(answer, "<SecretAccessKey>([^<]+)"), WayOut.found(answer, "<SessionToken>([^<]+)"));
+                WayOut.found(answer, "<AccessKeyId>([^<]+)"),
+                WayOut.found(answer, "<SecretAccessKey>([^<]+)"),
+                WayOut.found(answer, "<SessionToken>([^<]+)"));
     }
 
     private static String exchange(String method, String token) throws Exception {
-        String form = "Action=AssumeRoleWithWebIdentity&RoleSessionName=app&RoleArn=arn:aws:iam::000000000000:role/" + GROUP + "&WebIdentityToken=" + token;
-        return SecretsScene.text(method.equals("GET") ? ConsoleAccessTest.send("GET", "/s3/?" + form, "") : ConsoleAccessTest.send("POST", "/s3/", form, "Content-Type", FORM));
+        String form = "Action=AssumeRoleWithWebIdentity&RoleSessionName=app&RoleArn=arn:aws:iam::000000000000:role/"
+                + GROUP + "&WebIdentityToken=" + token;
+        return SecretsScene.text(
+                method.equals("GET")
+                        ? ConsoleAccessTest.send("GET", "/s3/?" + form, "")
+                        : ConsoleAccessTest.send("POST", "/s3/", form, "Content-Type", FORM));
     }
 
     /** Sends a request whose answer begins with its status, and keeps the values that later examples need. */
     private Call call(String name, Callable<String> request) throws Exception {
         return oracle.call(name, () -> {
             String answer = request.call();
-            Map.of("$UploadId", "<UploadId>([^<]+)", "$etag", "etag=\\[([^]]+)", "$key", "<AccessKeyId>([^<]+)", "$link", "(?:token=|sign-in#)([\\w.-]+)")
-                    .forEach((variable, pattern) -> Pattern.compile(pattern).matcher(answer).results().findFirst().ifPresent(found -> learned.put(variable, found.group(1))));
-            Pattern.compile("(?:<SecretAccessKey>|<SessionToken>|SECRET_ACCESS_KEY=|token=|sign-in#|moorage-login[-\\d]*=)([\\w.+/-]{20,})").matcher(answer).results().forEach(found -> oracle.secret(found.group(1)));
+            Map.of(
+                            "$UploadId",
+                            "<UploadId>([^<]+)",
+                            "$etag",
+                            "etag=\\[([^]]+)",
+                            "$key",
+                            "<AccessKeyId>([^<]+)",
+                            "$link",
+                            "(?:token=|sign-in#)([\\w.-]+)")
+                    .forEach((variable, pattern) -> Pattern.compile(pattern)
+                            .matcher(answer)
+                            .results()
+                            .findFirst()
+                            .ifPresent(found -> learned.put(variable, found.group(1))));
+            Pattern.compile(
+                            "(?:<SecretAccessKey>|<SessionToken>|SECRET_ACCESS_KEY=|token=|sign-in#|moorage-login[-\\d]*=)([\\w.+/-]{20,})")
+                    .matcher(answer)
+                    .results()
+                    .forEach(found -> oracle.secret(found.group(1)));
             return Integer.parseInt(answer.substring(0, 3));
         });
     }
@@ -244,12 +274,17 @@ class AuditedOperationsTest {
 
     private static JsonNode spec(String volume) {
         Volume found = S3Fixture.resource(volume).get();
-        return found == null ? MissingNode.getInstance() : Serialization.jsonMapper().valueToTree(found.getSpec());
+        return found == null
+                ? MissingNode.getInstance()
+                : Serialization.jsonMapper().valueToTree(found.getSpec());
     }
 
     private List<Object> state(String volume) throws Exception {
         HttpResponse<byte[]> files = admin.send("GET", "/storage/volumes/" + volume + "/files?recursive=true", null);
-        return List.of(spec(volume), files.statusCode() == 200 ? RestClient.text(files) : "", S3Fixture.users().all());
+        return List.of(
+                spec(volume),
+                files.statusCode() == 200 ? RestClient.text(files) : "",
+                S3Fixture.users().all());
     }
 
     private void expectNoEffect(String name, String volume, List<Object> before) throws Exception {
@@ -260,7 +295,8 @@ class AuditedOperationsTest {
     void s3() throws Exception {
         List<String> examples = new ArrayList<>(S3_EXAMPLES.lines().toList());
         for (String line : S3Fixture.s3RequestLines()) {
-            if (examples.stream().noneMatch(each -> each.replaceFirst(" \\d+", "").startsWith(line + " "))) {
+            if (examples.stream()
+                    .noneMatch(each -> each.replaceFirst(" \\d+", "").startsWith(line + " "))) {
                 examples.add(examples.size() - 1, line.replace(" ", " 0 ") + " -");
             }
         }
@@ -272,7 +308,9 @@ class AuditedOperationsTest {
             for (Caller caller : withoutAccess()) {
                 boolean isOpen = caller.person().equals("bob") && words[2].equals("/");
                 for (boolean usesKey : isOpen ? List.<Boolean>of() : List.of(true, false)) {
-                    Call call = call(example + " by '" + caller.person() + "'", () -> s3(usesKey ? caller.basic() : caller.session(), words));
+                    Call call = call(
+                            example + " by '" + caller.person() + "'",
+                            () -> s3(usesKey ? caller.basic() : caller.session(), words));
                     oracle.expectRefusal(call, usesKey ? ownerOfKey(caller) : caller.person(), resource);
                 }
             }
@@ -282,7 +320,9 @@ class AuditedOperationsTest {
                 oracle.expectNoLine(call);
                 continue;
             }
-            boolean isExpected = words[1].equals("0") ? call.status() < 300 || call.status() == 501 : words[1].equals("" + call.status());
+            boolean isExpected = words[1].equals("0")
+                    ? call.status() < 300 || call.status() == 501
+                    : words[1].equals("" + call.status());
             oracle.expect(call, isExpected, "an example with this status");
             if (call.status() == 403) {
                 oracle.expectRefusal(call, "admin", resource);
@@ -292,7 +332,10 @@ class AuditedOperationsTest {
             if (call.status() >= 400) {
                 expectNoEffect(example, "audit-s3", before);
             } else if (before.get(0) instanceof JsonNode former && !former.isMissingNode()) {
-                oracle.expect(call, call.changedFields().equals(AuditOracle.differingFields(former, spec("audit-s3"))), "exactly the changed fields");
+                oracle.expect(
+                        call,
+                        call.changedFields().equals(AuditOracle.differingFields(former, spec("audit-s3"))),
+                        "exactly the changed fields");
             }
         }
         admin.send("DELETE", "/storage/volumes/audit-s3?force=true", null);
@@ -302,7 +345,8 @@ class AuditedOperationsTest {
         boolean isCopy = words[0].equals("COPY");
         // The copy is made under another key, which the rename takes as its source.
         String key = isCopy && !words[2].contains("?") ? "copy" : "key";
-        String target = words[2].substring(1).replace("{bucket}", "audit-s3").replace("{key}", key) + (words[3].equals("-") ? "" : words[3]);
+        String target = words[2].substring(1).replace("{bucket}", "audit-s3").replace("{key}", key)
+                + (words[3].equals("-") ? "" : words[3]);
         String[] headers = isCopy
                 ? new String[] {"x-amz-copy-source", "audit-s3/key"}
                 : target.endsWith("?renameObject")
@@ -315,13 +359,33 @@ class AuditedOperationsTest {
     @Test
     void formUploads() throws Exception {
         S3Fixture.volume("audit-form");
-        String policy = Base64.getEncoder().encodeToString("{\"expiration\": \"2999-01-01T00:00:00Z\", \"conditions\": [{\"bucket\": \"audit-form\"}, {\"key\": \"k\"}]}".getBytes(UTF_8));
+        String policy = Base64.getEncoder()
+                .encodeToString(
+                        "{\"expiration\": \"2999-01-01T00:00:00Z\", \"conditions\": [{\"bucket\": \"audit-form\"}, {\"key\": \"k\"}]}"
+                                .getBytes(UTF_8));
         for (Caller caller : CALLERS) {
             Mac mac = Mac.getInstance("HmacSHA1");
             mac.init(new SecretKeySpec(caller.key().secret().getBytes(UTF_8), "HmacSHA1"));
             String signature = oracle.secret(Base64.getEncoder().encodeToString(mac.doFinal(policy.getBytes(UTF_8))));
-            String form = "--b\r\nContent-Disposition: form-data; name=\"%s\"\r\n\r\n%s\r\n".repeat(5).formatted("key", "k", "AWSAccessKeyId", caller.key().id(), "policy", policy, "signature", signature, "file", "x") + "--b--\r\n";
-            Call call = oracle.call("a form of '" + caller.person() + "'", () -> ConsoleAccessTest.send("POST", "/s3/audit-form", form, "Content-Type", "multipart/form-data; boundary=b").statusCode());
+            String form = "--b\r\nContent-Disposition: form-data; name=\"%s\"\r\n\r\n%s\r\n"
+                            .repeat(5)
+                            .formatted(
+                                    "key",
+                                    "k",
+                                    "AWSAccessKeyId",
+                                    caller.key().id(),
+                                    "policy",
+                                    policy,
+                                    "signature",
+                                    signature,
+                                    "file",
+                                    "x")
+                    + "--b--\r\n";
+            Call call = oracle.call(
+                    "a form of '" + caller.person() + "'",
+                    () -> ConsoleAccessTest.send(
+                                    "POST", "/s3/audit-form", form, "Content-Type", "multipart/form-data; boundary=b")
+                            .statusCode());
             if (caller.person().equals("admin")) {
                 oracle.expectChange(call, "admin", "audit-form:k");
             } else {
@@ -341,8 +405,14 @@ class AuditedOperationsTest {
                 for (Caller caller : CALLERS) {
                     for (boolean usesKey : List.of(true, false)) {
                         learned.remove("$key");
-                        Call call = call(method + " " + action + " by '" + caller.person() + "'",
-                                () -> SecretsScene.signed(usesKey ? caller.basic() : caller.session(), "sts", method, "?Action=" + action, ""));
+                        Call call = call(
+                                method + " " + action + " by '" + caller.person() + "'",
+                                () -> SecretsScene.signed(
+                                        usesKey ? caller.basic() : caller.session(),
+                                        "sts",
+                                        method,
+                                        "?Action=" + action,
+                                        ""));
                         if (!caller.person().matches("admin|bob")) {
                             oracle.expectRefusal(call, usesKey ? ownerOfKey(caller) : caller.person(), "");
                         } else if (learned.containsKey("$key")) {
@@ -359,13 +429,15 @@ class AuditedOperationsTest {
 
     private void exchangeTokens(String method) throws Exception {
         String token = oracle.secret(ISSUER.get(0).token(List.of(GROUP)));
-        oracle.expectRefusal(call(method + " of a suspended person's token", () -> exchange(method, token)), "ann", GROUP);
+        oracle.expectRefusal(
+                call(method + " of a suspended person's token", () -> exchange(method, token)), "ann", GROUP);
         oracle.expectRefusal(call(method + " of no token", () -> exchange(method, "hidden-text")), "", GROUP);
         AuditOracle.setSuspended(S3Fixture.users(), CALLERS.get(3).key(), false);
         try {
             expectIssued(call(method + " of a token", () -> exchange(method, token)), "ann", filled("$key"));
             String withoutGroup = ISSUER.get(0).token(List.of());
-            oracle.expectRefusal(call(method + " for another role", () -> exchange(method, withoutGroup)), "ann", GROUP);
+            oracle.expectRefusal(
+                    call(method + " for another role", () -> exchange(method, withoutGroup)), "ann", GROUP);
         } finally {
             AuditOracle.setSuspended(S3Fixture.users(), CALLERS.get(3).key(), true);
         }
@@ -373,7 +445,12 @@ class AuditedOperationsTest {
 
     private void expectIssued(Call call, String person, String credential) {
         oracle.expectChange(call, person, "");
-        oracle.expect(call, call.status() < 400 && call.lines().size() == 1 && call.field("issued").contains(credential), "one line that has issued " + credential);
+        oracle.expect(
+                call,
+                call.status() < 400
+                        && call.lines().size() == 1
+                        && call.field("issued").contains(credential),
+                "one line that has issued " + credential);
     }
 
     /** {@code RestAuditTest} has the same routes with access keys. */
@@ -382,37 +459,55 @@ class AuditedOperationsTest {
         String token = ISSUER.get(0).token(List.of(GROUP));
         String forged = token.substring(0, token.lastIndexOf('.') + 1) + "AAAA";
         for (Route route : S3Fixture.routes()) {
-            for (String each : route.permission() == RoutePermission.PROBE ? List.<String>of() : List.of(token, forged)) {
+            for (String each :
+                    route.permission() == RoutePermission.PROBE ? List.<String>of() : List.of(token, forged)) {
                 RestClient client = new RestClient(S3Fixture.api().toString(), "Bearer " + oracle.secret(each));
                 String path = route.path().replaceAll("\\{\\w+}|\\*", "named");
-                Call call = oracle.call(route.method() + " " + path, () -> client.send(route.method().name(), path, null).statusCode());
+                Call call = oracle.call(
+                        route.method() + " " + path,
+                        () -> client.send(route.method().name(), path, null).statusCode());
                 oracle.expectRefusal(call, each.equals(token) ? "ann" : "", path.contains("named") ? "named" : "");
-                oracle.expect(call, call.field("claimedPerson").equals(each.equals(token) ? "" : "ann"), "the claim of a forged token");
+                oracle.expect(
+                        call,
+                        call.field("claimedPerson").equals(each.equals(token) ? "" : "ann"),
+                        "the claim of a forged token");
             }
         }
     }
 
     @Test
     void mounts() throws Exception {
-        RestClient.assertStatus(admin.send("POST", "/storage/volumes", "{\"name\": \"audit-mount\", \"mountable\": true}"), 201);
+        RestClient.assertStatus(
+                admin.send("POST", "/storage/volumes", "{\"name\": \"audit-mount\", \"mountable\": true}"), 201);
         MountCalls mount = new MountCalls(S3Fixture.api(), TestUsers.ADMIN, "audit-mount", "");
         long root = mount.open();
         Map<String, MountRequest.Builder> requests = new LinkedHashMap<>();
         requests.put("create", MountCalls.creating(root, "a", 0100644));
         requests.put("write", MountCalls.writing(mount.create(root, "b", 0100644), 0, 0));
-        for (FieldDescriptor call : MountRequest.getDescriptor().getOneofs().get(0).getFields()) {
+        for (FieldDescriptor call :
+                MountRequest.getDescriptor().getOneofs().get(0).getFields()) {
             MountRequest.Builder empty = MountRequest.newBuilder();
-            requests.putIfAbsent(call.getName(), empty.setField(call, empty.newBuilderForField(call).build()));
+            requests.putIfAbsent(
+                    call.getName(),
+                    empty.setField(call, empty.newBuilderForField(call).build()));
         }
-        AccessKey reader = S3Fixture.users().create("audit-reader", ClusterRole.NONE, List.of(new AccessGrant("audit-mount", "", AccessGrant.Access.READ_ONLY)));
+        AccessKey reader = S3Fixture.users()
+                .create(
+                        "audit-reader",
+                        ClusterRole.NONE,
+                        List.of(new AccessGrant("audit-mount", "", AccessGrant.Access.READ_ONLY)));
         for (Map.Entry<String, MountRequest.Builder> request : requests.entrySet()) {
             String name = "mount call " + request.getKey();
             List<Object> before = state("audit-mount");
             for (Caller caller : withoutAccess()) {
                 MountCalls other = new MountCalls(S3Fixture.api(), caller.key(), "audit-mount", "");
-                oracle.expectRefusal(oracle.call(name + " by '" + caller.person() + "'", () -> statusOf(other, request.getValue())), ownerOfKey(caller), "audit-mount");
+                oracle.expectRefusal(
+                        oracle.call(name + " by '" + caller.person() + "'", () -> statusOf(other, request.getValue())),
+                        ownerOfKey(caller),
+                        "audit-mount");
             }
-            boolean isChange = statusOf(new MountCalls(S3Fixture.api(), reader, "audit-mount", ""), request.getValue()) == 403;
+            boolean isChange =
+                    statusOf(new MountCalls(S3Fixture.api(), reader, "audit-mount", ""), request.getValue()) == 403;
             expectNoEffect("the refusals of " + name, "audit-mount", before);
             Call call = oracle.call(name, () -> statusOf(mount, request.getValue()));
             // A renewal and a batch without changes change nothing that users see.
@@ -432,7 +527,9 @@ class AuditedOperationsTest {
         if (answer.statusCode() != 200) {
             return answer.statusCode();
         }
-        MountError error = Objects.requireNonNull(MountResponse.parseDelimitedFrom(new ByteArrayInputStream(answer.body()))).getError();
+        MountError error = Objects.requireNonNull(
+                        MountResponse.parseDelimitedFrom(new ByteArrayInputStream(answer.body())))
+                .getError();
         return switch (error) {
             case MOUNT_ERROR_UNSPECIFIED -> 200;
             case MOUNT_ERROR_NOT_FOUND, MOUNT_ERROR_STALE -> 404;
@@ -444,16 +541,26 @@ class AuditedOperationsTest {
     void console() throws Exception {
         Set<String> others = Set.of("POST sign-out", "POST selection-download");
         List<String> examples = new ArrayList<>(CONSOLE_EXAMPLES.lines().toList());
-        for (ConsoleRoute route : ConsoleAccessTest.all().filter(each -> each.guard() == Guard.LOGIN).toList()) {
+        for (ConsoleRoute route : ConsoleAccessTest.all()
+                .filter(each -> each.guard() == Guard.LOGIN)
+                .toList()) {
             String line = route.method() + " " + route.name();
             if (route.method().equals("GET")) {
-                examples.add(2, "GET 200 " + route.name() + " - user=bob&path=" + (route.name().matches("file|download") ? "a" : ""));
+                examples.add(
+                        2,
+                        "GET 200 " + route.name() + " - user=bob&path="
+                                + (route.name().matches("file|download") ? "a" : ""));
             } else if (!others.contains(line)) {
-                assertThat(examples).as("the examples of " + line).anyMatch(each -> each.replaceFirst(" \\d+", "").startsWith(line + " "));
+                assertThat(examples)
+                        .as("the examples of " + line)
+                        .anyMatch(each -> each.replaceFirst(" \\d+", "").startsWith(line + " "));
             }
         }
         examples.add(2, "POST 200 selection-download - item=a");
-        Call undone = call("a change that the console may not make", () -> SecretsScene.text(ConsoleAccessTest.send(CALLERS.get(0).login(), "POST", "user-create", "name=audit-new&clusterRole=Admin")));
+        Call undone = call(
+                "a change that the console may not make",
+                () -> SecretsScene.text(ConsoleAccessTest.send(
+                        CALLERS.get(0).login(), "POST", "user-create", "name=audit-new&clusterRole=Admin")));
         oracle.expect(undone, undone.field("outcome").equals("failed"), "the outcome failed");
         setManagesUsers(true);
         try {
@@ -466,23 +573,33 @@ class AuditedOperationsTest {
     private void setManagesUsers(@Nullable Boolean value) {
         S3Fixture.cluster().unlock().edit(cluster -> {
             cluster.setSpec(StorageClusterSpecBuilder.builder(cluster.getSpec())
-                    .api(ApiSpecBuilder.builder(cluster.getSpec().api()).manageUsers(value).build())
+                    .api(ApiSpecBuilder.builder(cluster.getSpec().api())
+                            .manageUsers(value)
+                            .build())
                     .build());
             return cluster;
         });
         await().atMost(Duration.ofMinutes(1))
-                .until(() -> RestClient.json(admin.send("GET", "/storage/cluster", null)).path("managesUsers").asBoolean() == (value != null));
+                .until(() -> RestClient.json(admin.send("GET", "/storage/cluster", null))
+                                .path("managesUsers")
+                                .asBoolean()
+                        == (value != null));
     }
 
     private void callConsole(List<String> examples) throws Exception {
         for (String example : examples) {
-            admin.send("HEAD", "/storage/volumes/audit-ui/files/a", null).headers().firstValue("X-Moorage-Version").ifPresent(version -> learned.put("$version", version));
+            admin.send("HEAD", "/storage/volumes/audit-ui/files/a", null)
+                    .headers()
+                    .firstValue("X-Moorage-Version")
+                    .ifPresent(version -> learned.put("$version", version));
             String[] words = filled(example).split(" ", 5);
             boolean isAboutVolume = !words[2].matches("(user|node).*|volume-create");
             String page = words[2] + "?" + (isAboutVolume ? "volume=audit-ui&" : "") + words[4];
             List<Object> before = state("audit-ui");
             for (Caller caller : withoutAccess()) {
-                Call call = call(example + " by '" + caller.person() + "'", () -> SecretsScene.text(ConsoleAccessTest.send(caller.login(), words[0], page, "")));
+                Call call = call(
+                        example + " by '" + caller.person() + "'",
+                        () -> SecretsScene.text(ConsoleAccessTest.send(caller.login(), words[0], page, "")));
                 if (call.status() < 400 && words[0].equals("GET")) {
                     oracle.expect(call, caller.person().equals("bob") && words[2].matches("|volumes"), "a refusal");
                     oracle.expectNoLine(call);
@@ -491,19 +608,28 @@ class AuditedOperationsTest {
                 }
             }
             expectNoEffect("the refusals of " + example, "audit-ui", before);
-            Call call = call(example, () -> SecretsScene.text(ConsoleAccessTest.send(CALLERS.get(0).login(), words[0], page, "")));
+            Call call = call(
+                    example,
+                    () -> SecretsScene.text(
+                            ConsoleAccessTest.send(CALLERS.get(0).login(), words[0], page, "")));
             oracle.expect(call, words[1].equals("" + call.status()), "the status of the example");
             if (words[3].equals("-")) {
                 oracle.expectNoLine(call);
                 continue;
             }
             oracle.expectChange(call, "admin", words[3]);
-            oracle.expect(call, call.lines().size() == 1 && call.lines().toString().contains(words[0] + " /console/" + words[2]), "one line that names the action");
+            oracle.expect(
+                    call,
+                    call.lines().size() == 1 && call.lines().toString().contains(words[0] + " /console/" + words[2]),
+                    "one line that names the action");
             if (call.status() >= 400) {
                 expectNoEffect(example, "audit-ui", before);
             }
             // The form for a user sends all fields.
-            oracle.expect(call, !words[2].equals("user") || call.changedFields().equals(Set.of("clusterRole")), "only the changed field");
+            oracle.expect(
+                    call,
+                    !words[2].equals("user") || call.changedFields().equals(Set.of("clusterRole")),
+                    "only the changed field");
         }
         admin.send("DELETE", "/storage/volumes/audit-ui?force=true", null);
     }
@@ -514,21 +640,31 @@ class AuditedOperationsTest {
 
     @Test
     void signingInToTheConsole() throws Exception {
-        assertThat(ConsoleAccessTest.all().filter(route -> route.guard() == Guard.OPEN).map(ConsoleRoute::name))
+        assertThat(ConsoleAccessTest.all()
+                        .filter(route -> route.guard() == Guard.OPEN)
+                        .map(ConsoleRoute::name))
                 .as("the open routes that this test calls")
-                .containsOnly("asset", "sign-in", "links", "sign-in-by-link", "sign-in-at-issuer", "callback", "shared");
+                .containsOnly(
+                        "asset", "sign-in", "links", "sign-in-by-link", "sign-in-at-issuer", "callback", "shared");
         oracle.expectNoLine(call("an asset", () -> open("GET", "asset", "")));
         oracle.expectNoLine(call("the form", () -> open("GET", "sign-in", "")));
         for (Caller caller : CALLERS) {
-            String form = "key=" + caller.key().id() + "&secret=" + PercentCoding.encode(caller.key().secret());
+            String form = "key=" + caller.key().id() + "&secret="
+                    + PercentCoding.encode(caller.key().secret());
             Call byKey = call("the sign-in of '" + caller.person() + "'", () -> open("POST", "sign-in", form));
-            Call link = call("a link for '" + caller.person() + "'", () -> open("POST", "links", "", "Authorization", TestUsers.basic(caller.key())));
+            Call link = call(
+                    "a link for '" + caller.person() + "'",
+                    () -> open("POST", "links", "", "Authorization", TestUsers.basic(caller.key())));
             if (caller.person().matches("admin|bob")) {
                 expectIssued(byKey, caller.person(), "login");
                 expectIssued(link, caller.person(), "link");
                 String token = filled("token=$link");
-                expectIssued(call("the sign-in by a link", () -> open("POST", "sign-in-by-link", token)), caller.person(), "login");
-                oracle.expectRefusal(call("a used link", () -> open("POST", "sign-in-by-link", token)), caller.person(), "");
+                expectIssued(
+                        call("the sign-in by a link", () -> open("POST", "sign-in-by-link", token)),
+                        caller.person(),
+                        "login");
+                oracle.expectRefusal(
+                        call("a used link", () -> open("POST", "sign-in-by-link", token)), caller.person(), "");
             } else {
                 oracle.expectRefusal(byKey, ownerOfKey(caller), "");
                 oracle.expectRefusal(link, ownerOfKey(caller), "");
@@ -559,7 +695,13 @@ class AuditedOperationsTest {
             S3Fixture.volume("audit-shared");
             admin.send("PUT", "/storage/volumes/audit-shared/files/a", "x");
             Login login = logins.get(0);
-            expectIssued(call("sharing", () -> SecretsScene.text(ConsoleAccessTest.send(login, "POST", "share?volume=audit-shared&path=a&seconds=600", ""))), "ann", "link");
+            expectIssued(
+                    call(
+                            "sharing",
+                            () -> SecretsScene.text(ConsoleAccessTest.send(
+                                    login, "POST", "share?volume=audit-shared&path=a&seconds=600", ""))),
+                    "ann",
+                    "link");
             oracle.expectNoLine(call("a shared link", () -> open("GET", filled("shared?token=$link"), "")));
             Callable<String> signOut = () -> SecretsScene.text(ConsoleAccessTest.send(login, "POST", "sign-out", ""));
             oracle.expectChange(call("the sign-out", signOut), "ann", "");
@@ -567,6 +709,9 @@ class AuditedOperationsTest {
         } finally {
             AuditOracle.setSuspended(S3Fixture.users(), CALLERS.get(3).key(), true);
         }
-        oracle.expectRefusal(call("the link of a suspended person", () -> open("GET", filled("shared?token=$link"), "")), "ann", "audit-shared:a");
+        oracle.expectRefusal(
+                call("the link of a suspended person", () -> open("GET", filled("shared?token=$link"), "")),
+                "ann",
+                "audit-shared:a");
     }
 }

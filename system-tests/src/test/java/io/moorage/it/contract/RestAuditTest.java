@@ -41,11 +41,12 @@ import org.slf4j.LoggerFactory;
  */
 @NullMarked
 class RestAuditTest {
-    private static final Pattern NAME_IN_PATH =
-            Pattern.compile("/(?:storage/(?:volumes|users|nodes|groups|notification-targets)|kv|log|leases|changes|mounts)/([^/?]+).*");
+    private static final Pattern NAME_IN_PATH = Pattern.compile(
+            "/(?:storage/(?:volumes|users|nodes|groups|notification-targets)|kv|log|leases|changes|mounts)/([^/?]+).*");
 
     /** Every user may ask these, and sees only what they may. */
-    private static final Set<String> FOR_ALL_USERS = Set.of("/", "/openapi", "/version", "/storage/whoami", "/storage/volumes");
+    private static final Set<String> FOR_ALL_USERS =
+            Set.of("/", "/openapi", "/version", "/storage/whoami", "/storage/volumes");
 
     @Test
     void eachOperationLeavesTheLinesOfItsOutcome(@TempDir Path directory) throws Exception {
@@ -57,7 +58,8 @@ class RestAuditTest {
                 AuditOracle oracle = new AuditOracle(cluster.url())) {
             Scene scene = new Scene(cluster, oracle);
             Map<String, String> methods = new HashMap<>();
-            for (Map.Entry<String, JsonNode> path : OpenApiSchemas.DOCUMENT.required("paths").properties()) {
+            for (Map.Entry<String, JsonNode> path :
+                    OpenApiSchemas.DOCUMENT.required("paths").properties()) {
                 for (Map.Entry<String, JsonNode> operation : path.getValue().properties()) {
                     String method = operation.getKey().toUpperCase(Locale.ROOT);
                     if (method.matches("GET|HEAD") || operation.getValue().has("x-changes-nothing")) {
@@ -90,15 +92,22 @@ class RestAuditTest {
             nobody = cluster.users.create("nobody", ClusterRole.NONE, List.of());
             suspended = cluster.users.create("leaver", ClusterRole.ADMIN, List.of());
             AuditOracle.setSuspended(cluster.users, suspended, true);
-            List.of(nobody.secret(), suspended.secret(), "secret-of-ann", "0123456789abcdef").forEach(oracle::secret);
+            List.of(nobody.secret(), suspended.secret(), "secret-of-ann", "0123456789abcdef")
+                    .forEach(oracle::secret);
             cluster.createBucket("v");
             cluster.createBucket("doomed");
             assertStatus(admin.send("PUT", "/storage/volumes/v/files/d/a", "first"), 201);
-            Call first = oracle.call("the first read of the default volume", () -> admin.send("GET", "/get_commits_since", null).statusCode());
+            Call first = oracle.call(
+                    "the first read of the default volume",
+                    () -> admin.send("GET", "/get_commits_since", null).statusCode());
             oracle.expectChange(first, "admin", "kv");
             learned.put("~", "/storage/volumes/v");
             learned.put("$receiver", cluster.url() + "/" + oracle.secret("token-in-url"));
-            learned.put("$group", json(admin.send("GET", "/storage/volumes/v", null)).required("group").asText());
+            learned.put(
+                    "$group",
+                    json(admin.send("GET", "/storage/volumes/v", null))
+                            .required("group")
+                            .asText());
         }
 
         void read(String method, String route) throws Exception {
@@ -113,7 +122,8 @@ class RestAuditTest {
                     .replaceAll("\\{\\w+}", "1");
             String body = method.equals("POST") ? "{}" : null;
             refuse(method, path, body, !FOR_ALL_USERS.contains(route));
-            oracle.expectNoLine(oracle.call(method + " " + path, () -> admin.send(method, path, body).statusCode()));
+            oracle.expectNoLine(oracle.call(
+                    method + " " + path, () -> admin.send(method, path, body).statusCode()));
         }
 
         void change(Map<String, String> methods, String example) throws Exception {
@@ -143,10 +153,16 @@ class RestAuditTest {
                 oracle.expect(call, call.field("resource").contains("ann"), "the user's name");
             }
             if (method.equals("PATCH") && !user.equals(userBefore)) {
-                oracle.expect(call, call.changedFields().equals(AuditOracle.differingFields(userBefore, user)), "exactly the changed fields");
+                oracle.expect(
+                        call,
+                        call.changedFields().equals(AuditOracle.differingFields(userBefore, user)),
+                        "exactly the changed fields");
             }
             if (learned.remove("$secretAccessKey") != null) {
-                oracle.expect(call, call.field("issued").contains(user.path("accessKeyId").asText()), "the issued key");
+                oracle.expect(
+                        call,
+                        call.field("issued").contains(user.path("accessKeyId").asText()),
+                        "the issued key");
             }
         }
 
@@ -171,7 +187,9 @@ class RestAuditTest {
             }
             for (Map.Entry<String, String> caller : persons.entrySet()) {
                 RestClient client = new RestClient(cluster.url(), caller.getKey());
-                Call call = oracle.call(method + " " + target + " by '" + caller.getValue() + "'", () -> client.send(method, target, body).statusCode());
+                Call call = oracle.call(
+                        method + " " + target + " by '" + caller.getValue() + "'",
+                        () -> client.send(method, target, body).statusCode());
                 if (call.status() == 400 && method.equals("GET")) {
                     // The read lacks a parameter.
                     oracle.expectNoLine(call);
@@ -199,12 +217,27 @@ class RestAuditTest {
         private List<Object> state() throws Exception {
             List<Object> state = new ArrayList<>();
             for (String path : List.of(
-                    "/storage/volumes/v/files?recursive=true", "/storage/volumes/v/snapshots", "/changes/v/cursors", "/storage/notification-targets", "/storage/users", "/storage/config")) {
+                    "/storage/volumes/v/files?recursive=true",
+                    "/storage/volumes/v/snapshots",
+                    "/changes/v/cursors",
+                    "/storage/notification-targets",
+                    "/storage/users",
+                    "/storage/config")) {
                 state.add(text(admin.send("GET", path, null)));
             }
             state.add(json(admin.send("GET", "/changes/v/webhooks", null)).findValuesAsText("name"));
-            cluster.admin.resources(Volume.class).inAnyNamespace().list().getItems().forEach(each -> state.add(each.getSpec()));
-            cluster.admin.resources(StorageCluster.class).inAnyNamespace().list().getItems().forEach(each -> state.add(each.getSpec()));
+            cluster.admin
+                    .resources(Volume.class)
+                    .inAnyNamespace()
+                    .list()
+                    .getItems()
+                    .forEach(each -> state.add(each.getSpec()));
+            cluster.admin
+                    .resources(StorageCluster.class)
+                    .inAnyNamespace()
+                    .list()
+                    .getItems()
+                    .forEach(each -> state.add(each.getSpec()));
             return state;
         }
     }
