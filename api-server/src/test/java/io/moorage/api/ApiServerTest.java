@@ -345,6 +345,7 @@ class ApiServerTest {
         User user = new User("admin", "KEY", false, ClusterRole.ADMIN, List.of(), List.of(), Instant.EPOCH);
         Users users = fake(Users.class, (proxy, method, arguments) -> switch (method.getName()) {
             case "find" -> Optional.of(new AccessKey("KEY", "SECRET", user));
+            case "onSuspension" -> null;
             default -> throw new UnsupportedOperationException(method.getName());
         });
         // The volume "system", which has no records.
