@@ -27,8 +27,12 @@ delete_more() {
   kubectl delete gatewayclass "$id"
 }
 
-module() { (cd "$work" && go mod download -json "$1" | jq --exit-status --raw-output .Dir); }
-define() { is_defined "$1" || kubectl apply --server-side --filename "$(module "$2")/$3" >/dev/null; }
+define() { # DEFINITION GO-MODULE PATH
+  if is_defined "$1"; then return; fi
+  local module
+  module=$(cd "$work" && go mod download -json "$2") || die "cannot download $2: $(jq --raw-output .Error <<<"$module")"
+  kubectl apply --server-side --filename "$(jq --raw-output .Dir <<<"$module")/$3" >/dev/null
+}
 problems() { get storagecluster/main "{.status.conditions[?(@.type=='Degraded')].reason} {.status.furtherProblems[*].reason}"; }
 reports() { problems | grep -w "$1"; }
 api_status() { is "$(get storagecluster/main "{.status.api.$1}")" "$2"; }
