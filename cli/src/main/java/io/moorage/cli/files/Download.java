@@ -157,7 +157,7 @@ public final class Download {
                 owners.restore(part, entry.ownership(), target, () -> {
                     LocalFile.restore(part, entry.metadata(), false);
                     if (PosixMetadata.mode(entry.metadata(), false).isEmpty()) {
-                        inheritPermissions(part, absolute);
+                        inheritPermissions(part, absolute, owners);
                     }
                 });
             }
@@ -169,7 +169,7 @@ public final class Download {
     }
 
     /** Gives a download without a stored mode the permissions of the file that it replaces, or those of a new file. */
-    private void inheritPermissions(Path part, Path target) throws IOException {
+    private void inheritPermissions(Path part, Path target, LocalOwners owners) throws IOException {
         Set<PosixFilePermission> permissions = defaultPermissions.getIfPresent(target.getParent());
         if (Files.isRegularFile(target)) {
             PosixFileAttributes former = Files.readAttributes(target, PosixFileAttributes.class);
@@ -184,7 +184,9 @@ public final class Download {
                 }
             } catch (IOException e) {
                 // The rights of the former group or ACL must not pass to other users.
-                permissions.removeAll(GROUP_BITS);
+                if (permissions.removeAll(GROUP_BITS)) {
+                    owners.reportLostGroupRights(target);
+                }
             }
         } else if (permissions == null) {
             permissions = TemporaryFiles.defaultPermissions(target.getParent());

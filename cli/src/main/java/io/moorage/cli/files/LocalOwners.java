@@ -52,6 +52,14 @@ public final class LocalOwners {
                 && Path.of("").getFileSystem().supportedFileAttributeViews().contains("unix");
     }
 
+    void reportLostGroupRights(Path file) {
+        transfers.addNotCarried(
+                "the group's permissions",
+                "the group or the ACL of the replaced file cannot be kept",
+                "set them again with chgrp and chmod",
+                file.toString());
+    }
+
     private static Ownership findSelf() {
         for (String own : List.of("/proc/self", System.getProperty("user.home"))) {
             try {

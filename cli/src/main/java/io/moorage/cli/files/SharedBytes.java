@@ -48,7 +48,7 @@ public final class SharedBytes {
             return true;
         } catch (ApiException e) {
             // A file with a customer's key is refused, but can be copied.
-            return e.status() / 100 != 4;
+            return e.status() / 100 != 4 || e.status() == 429;
         }
     }
 }
