@@ -118,7 +118,8 @@ final class ServerApi {
         changes.putAll(exchange.body(Map.class));
         changes.forEach(ServerApi::check);
         exchange.audit().setRequested(changes);
-        exchange.audit().setFormer(Map.of("log.level", rootLogger().getLevel().toString(), "log.access", accessLog.get()));
+        exchange.audit()
+                .setFormer(Map.of("log.level", rootLogger().getLevel().toString(), "log.access", accessLog.get()));
         if (changes.containsKey("log.level")) {
             rootLogger().setLevel(Level.toLevel((String) changes.get("log.level")));
         }

@@ -145,10 +145,15 @@ class ApiServerTest {
         try (ApiServer server = start(volume -> null, volume -> kv);
                 Socket client = new Socket("127.0.0.1", port)) {
             client.getOutputStream()
-                    .write(("DELETE /kv/v/k HTTP/1.1\r\nHost: localhost\r\nAuthorization: " + LOGIN + "\r\n\r\n").getBytes(UTF_8));
+                    .write(("DELETE /kv/v/k HTTP/1.1\r\nHost: localhost\r\nAuthorization: " + LOGIN + "\r\n\r\n")
+                            .getBytes(UTF_8));
             await().atMost(Duration.ofMinutes(1)).until(() -> !audited.list.isEmpty());
         }
-        assertThat(audited.list).singleElement().extracting(ILoggingEvent::getMessage).asString().contains("\"resource\":\"v:k\"", "\"outcome\":\"" + outcome);
+        assertThat(audited.list)
+                .singleElement()
+                .extracting(ILoggingEvent::getMessage)
+                .asString()
+                .contains("\"resource\":\"v:k\"", "\"outcome\":\"" + outcome);
     }
 
     @Test
@@ -157,7 +162,8 @@ class ApiServerTest {
         Path file = logs.resolve("audit.log");
         AuditLog.configure(new ApiConfig.Audit(file.toString(), false));
         try {
-            assertThat(((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).isInfoEnabled()).isFalse();
+            assertThat(((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).isInfoEnabled())
+                    .isFalse();
             auditLog.info("é");
             assertThat(file).content(UTF_8).contains("é");
         } finally {

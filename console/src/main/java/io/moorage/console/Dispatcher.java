@@ -83,7 +83,10 @@ public final class Dispatcher implements ConsoleHost.Pages {
         }
         nameResource(exchange, route, exchange::query);
         if (!BrowserGuard.isSameOrigin(request)) {
-            exchange.audit().setRefused(logins.login(visit).map(Logins.Login::origin).orElse(SignIn.NONE), BrowserGuard.OTHER_ORIGIN);
+            exchange.audit()
+                    .setRefused(
+                            logins.login(visit).map(Logins.Login::origin).orElse(SignIn.NONE),
+                            BrowserGuard.OTHER_ORIGIN);
             throw new Problem(403, "forbidden", "a web page of another origin may not change anything here");
         }
         boolean isGet = route.method().equals("GET");
@@ -114,7 +117,10 @@ public final class Dispatcher implements ConsoleHost.Pages {
         }
         String user = fields.apply(route.name().equals("user-create") ? "name" : "user");
         if (!route.name().startsWith("user")) {
-            exchange.audit().setAddress(fields.apply(route.name().equals("volume-create") ? "name" : "volume"), fields.apply("path"));
+            exchange.audit()
+                    .setAddress(
+                            fields.apply(route.name().equals("volume-create") ? "name" : "volume"),
+                            fields.apply("path"));
         } else if (!user.isEmpty()) {
             exchange.audit().setUser(user);
         }

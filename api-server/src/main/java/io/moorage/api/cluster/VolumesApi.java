@@ -242,11 +242,8 @@ public final class VolumesApi {
             exchange.authorizer().check(Permission.MANAGE, Scope.below(name, ""));
         }
         exchange.audit().setRequested(body);
-        VolumeChange change = plane.updateVolume(
-                name,
-                settings(exchange, body),
-                waitTime(exchange),
-                Optional.of(volume -> {
+        VolumeChange change =
+                plane.updateVolume(name, settings(exchange, body), waitTime(exchange), Optional.of(volume -> {
                     VolumeInfo present = VolumeJson.of(volume);
                     InternalRequest.conditionOf(exchange, VolumeInfo.class).ifPresent(check -> check.accept(present));
                     exchange.audit().setFormer(present);

@@ -181,7 +181,8 @@ public final class RequestPipeline {
 
     /** Makes a server record the requests that it refuses before it chooses a route. */
     public void watchRouting(JavalinConfig javalin) {
-        RequestRouting.install(javalin, (context, problem) -> answerUnrouted(context, problem, "the method is overridden"));
+        RequestRouting.install(
+                javalin, (context, problem) -> answerUnrouted(context, problem, "the method is overridden"));
     }
 
     /**
@@ -190,8 +191,8 @@ public final class RequestPipeline {
      * @param refusal the reason for the audit log; null if the request has only failed
      */
     public void answerUnrouted(Context context, HttpError error, String refusal) {
-        HttpExchange exchange =
-                new HttpExchange(context, frontEnd.assignRequestId(context), "Unknown", this, new RequestAllowance(limiter));
+        HttpExchange exchange = new HttpExchange(
+                context, frontEnd.assignRequestId(context), "Unknown", this, new RequestAllowance(limiter));
         context.attribute(HANDLED, true);
         if (refusal != null) {
             exchange.audit().setRefused(refusal);

@@ -28,7 +28,9 @@ final class RequestRouting {
     private RequestRouting() {}
 
     static void install(JavalinConfig javalin) {
-        install(javalin, (context, problem) -> problem.write(context, UUID.randomUUID().toString()));
+        install(
+                javalin,
+                (context, problem) -> problem.write(context, UUID.randomUUID().toString()));
     }
 
     /** Replaces an earlier installation. Also leaves out Javalin's search for handlers before and after a route, because {@link RequestPipeline} does that work. */

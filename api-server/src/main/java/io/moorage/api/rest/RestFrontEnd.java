@@ -115,12 +115,15 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
         }
         registerMissingHeads(javalin, pipeline, routes);
         pipeline.watchRouting(javalin);
-        javalin.routes.error(404, "*", context -> unmatched(pipeline, context, Problem.noRoute("no route has this path")));
+        javalin.routes.error(
+                404, "*", context -> unmatched(pipeline, context, Problem.noRoute("no route has this path")));
         javalin.routes.error(
                 405,
                 "*",
                 context -> unmatched(
-                        pipeline, context, new Problem(405, "method-not-allowed", "this path does not support the method")));
+                        pipeline,
+                        context,
+                        new Problem(405, "method-not-allowed", "this path does not support the method")));
     }
 
     /**

@@ -95,7 +95,9 @@ public final class SharedLinks {
         Optional<SharedFile> link = logins.unseal(PURPOSE, token, SharedFile.class)
                 .or(() -> logins.unseal(PURPOSE_WITH_ETAG, token, SharedFile.class));
         link.ifPresent(shared -> visit.exchange().audit().setAddress(shared.volume(), shared.path()));
-        if (link.isEmpty() || !logins.actAs(visit, link.get().author(), Principal.SHARED_LINK) || !isStillShared(visit, link.get())) {
+        if (link.isEmpty()
+                || !logins.actAs(visit, link.get().author(), Principal.SHARED_LINK)
+                || !isStillShared(visit, link.get())) {
             throw new Problem(
                     403,
                     "forbidden",

@@ -91,8 +91,7 @@ public final class SignInPage {
     public void byLink(Visit visit) {
         Optional<OneTimeLink> genuine = logins.unseal(LINK, visit.param("token"), OneTimeLink.class);
         genuine.ifPresent(found -> visit.exchange().audit().setSigner(found.origin()));
-        OneTimeLink link = genuine
-                .filter(valid ->
+        OneTimeLink link = genuine.filter(valid ->
                         linkUses.put(valid.user(), new LinkUse(Instant.now().toString()), valid.version()))
                 .orElseThrow(() -> refused(
                         "this link was used already, or has expired; the command moorage console gives a new one"));

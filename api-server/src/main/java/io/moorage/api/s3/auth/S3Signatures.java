@@ -61,7 +61,9 @@ public final class S3Signatures {
     public static S3Exception audited(HttpExchange http, S3Exception failure) {
         if (failure.getCause() == null) {
             // The message may quote the credentials.
-            http.audit().setRefused("the signature is missing or malformed: " + failure.code().code());
+            http.audit()
+                    .setRefused("the signature is missing or malformed: "
+                            + failure.code().code());
         }
         return failure;
     }

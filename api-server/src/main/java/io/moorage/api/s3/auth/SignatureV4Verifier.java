@@ -135,9 +135,10 @@ public final class SignatureV4Verifier {
         return guarded(client, claim.credential().accessKeyId(), () -> {
             checkSkew(head, claim.signedAt(), claim.timestamp());
             checkSignedHeaders(head, claim);
-            Signer signer = signer(claim.credential().accessKeyId(), head.headers().first(SECURITY_TOKEN));
-            byte[] signingKey =
-                    SignatureV4.signingKey(signer.key().secret(), claim.credential().scope());
+            Signer signer =
+                    signer(claim.credential().accessKeyId(), head.headers().first(SECURITY_TOKEN));
+            byte[] signingKey = SignatureV4.signingKey(
+                    signer.key().secret(), claim.credential().scope());
             verifySignature(
                     head,
                     paths,
@@ -150,10 +151,12 @@ public final class SignatureV4Verifier {
 
     <T> T guarded(ClientConnection client, String accessKeyId, Supplier<T> verification) {
         if (failures.isBlocked(client.address(), accessKeyId)) {
-            throw KeyRefusal.unproven(accessKeyId, new S3Exception(
-                            S3ErrorCode.SLOW_DOWN,
-                            "Too many requests with a wrong secret for this access key came from this address; wait a minute.")
-                    .header("Retry-After", "60"));
+            throw KeyRefusal.unproven(
+                    accessKeyId,
+                    new S3Exception(
+                                    S3ErrorCode.SLOW_DOWN,
+                                    "Too many requests with a wrong secret for this access key came from this address; wait a minute.")
+                            .header("Retry-After", "60"));
         }
         try {
             return verification.get();
@@ -161,7 +164,9 @@ public final class SignatureV4Verifier {
             // An unknown key has no secret to guess, and its clients must keep learning the real cause.
             if (e.code() == S3ErrorCode.SIGNATURE_DOES_NOT_MATCH) {
                 // The answer for a suspended user must not depend on the secret.
-                if (keys.apply(accessKeyId).filter(key -> key.user().suspended()).isPresent()) {
+                if (keys.apply(accessKeyId)
+                        .filter(key -> key.user().suspended())
+                        .isPresent()) {
                     throw KeyRefusal.unproven(accessKeyId, unknownKey(accessKeyId));
                 }
                 failures.add(client.address(), accessKeyId);

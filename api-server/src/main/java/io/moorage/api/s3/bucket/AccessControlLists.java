@@ -160,7 +160,9 @@ public final class AccessControlLists {
         volumes.update(
                 bucket.name(),
                 spec -> {
-                    VolumeSpec changed = VolumeSpecBuilder.builder(spec).s3(change.apply(Bucket.s3(spec))).build();
+                    VolumeSpec changed = VolumeSpecBuilder.builder(spec)
+                            .s3(change.apply(Bucket.s3(spec)))
+                            .build();
                     exchange.http().audit().setChanges(spec, changed);
                     return changed;
                 },

@@ -71,7 +71,8 @@ public final class BucketNotifications {
         }
         exchange.http()
                 .audit()
-                .setChanges(Map.of("notifications", notifications.rules(bucket.name())), Map.of("notifications", rules));
+                .setChanges(
+                        Map.of("notifications", notifications.rules(bucket.name())), Map.of("notifications", rules));
         notifications.replace(bucket.name(), rules, exchange.principal());
         exchange.respond(200);
     }

@@ -200,7 +200,8 @@ public final class SecurityTokenService {
         } catch (InvalidTokenException e) {
             throw e.answeredBy(StsException.accessDenied(refusal + e.getMessage()));
         }
-        Optional<User> found = person.users().stream().filter(each -> each.name().equals(role)).findFirst();
+        Optional<User> found =
+                person.users().stream().filter(each -> each.name().equals(role)).findFirst();
         if (found.isEmpty()) {
             String reason = "no StorageUser of this name lists it in spec.subjects, or the user is suspended";
             http.audit().setRefused(person.signIn(), reason);
@@ -317,7 +318,8 @@ public final class SecurityTokenService {
         http.setAuthorizer(new Authorizer(principal, Map::of, Authorizer.Policies.NONE));
     }
 
-    private IssuedSession issue(HttpExchange http, User user, String name, SignIn signIn, Duration asked, Instant latest, String policy) {
+    private IssuedSession issue(
+            HttpExchange http, User user, String name, SignIn signIn, Duration asked, Instant latest, String policy) {
         if (!sessions.canIssue()) {
             throw new StsException(
                     501,
@@ -326,9 +328,13 @@ public final class SecurityTokenService {
         }
         Duration allowed = latest.equals(Instant.MAX) ? asked : Duration.between(Instant.now(), latest);
         try {
-            IssuedSession issued = sessions.issue(user, name, signIn, asked.compareTo(allowed) < 0 ? asked : allowed, policy);
+            IssuedSession issued =
+                    sessions.issue(user, name, signIn, asked.compareTo(allowed) < 0 ? asked : allowed, policy);
             String restriction = policy.isEmpty() ? "" : " with a session policy";
-            http.audit().setIssued("access key " + issued.session().key().id() + restriction, issued.session().expires());
+            http.audit()
+                    .setIssued(
+                            "access key " + issued.session().key().id() + restriction,
+                            issued.session().expires());
             return issued;
         } catch (InvalidTokenException e) {
             throw e.answeredBy(StsException.accessDenied(e.getMessage()));

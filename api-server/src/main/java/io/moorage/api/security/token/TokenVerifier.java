@@ -172,7 +172,10 @@ public final class TokenVerifier {
         try {
             JWTClaimsSet claims = SignedJWT.parse(token).getJWTClaimsSet();
             Optional<OidcIssuer> issuer = issuer(configured.get(), claims);
-            return NestedClaims.find(claims, issuer.map(OidcIssuer::usernameClaim).orElse("sub")) instanceof String name
+            return NestedClaims.find(
+                                    claims,
+                                    issuer.map(OidcIssuer::usernameClaim).orElse("sub"))
+                            instanceof String name
                     ? issuer.map(OidcIssuer::prefix).orElse("") + name
                     : "";
         } catch (ParseException e) {
