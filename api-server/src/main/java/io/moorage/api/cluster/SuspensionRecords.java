@@ -62,13 +62,17 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
         }
 
         History with(Suspension added) {
+            return with(added, 0);
+        }
+
+        History with(Suspension added, long leastPosition) {
             List<Entry> next = new ArrayList<>(entries);
             next.removeIf(entry -> entry.suspension().uid().equals(added.uid())
                     && entry.suspension().step() < added.step());
             if (next.stream().anyMatch(entry -> entry.suspension().uid().equals(added.uid()))) {
                 return this;
             }
-            next.add(new Entry(added, position() + 1));
+            next.add(new Entry(added, Math.max(position() + 1, leastPosition)));
             if (next.size() > MAX_ENTRIES) {
                 // The second entry takes the place of the first. Without an incarnation, no user can lift it.
                 next.remove(0);
@@ -105,6 +109,10 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
     private final ScheduledExecutorService saver =
             new ScheduledThreadPoolExecutor(1, DaemonThreads.named("suspensions"));
     private final AtomicBoolean isSaveDue = new AtomicBoolean();
+    private final AtomicBoolean isFailing = new AtomicBoolean();
+
+    /** After a failed read, the leader is left out for a while, so that the reads for many people do not each wait for it. */
+    private volatile long leaderFailedNanos = System.nanoTime() - MAX_AGE_NANOS;
 
     public SuspensionRecords(VolumeAccess volumes) {
         SystemRecords<History> records = new SystemRecords<>(volumes, "suspensions/", History.class);
@@ -140,7 +148,9 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
         try {
             save(person);
         } catch (MoorageException e) {
-            LOG.debug("cannot store a suspension; retrying: {}", Reasons.of(e));
+            if (!isFailing.getAndSet(true)) {
+                LOG.warn("cannot store a suspension, so do not delete suspended users yet; retrying: {}", Reasons.of(e));
+            }
         }
     }
 
@@ -159,12 +169,14 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
             History before = stored.map(Versioned::value).orElse(History.EMPTY);
             History after = before;
             for (Suspension suspension : seen.since(0)) {
-                after = after.with(suspension);
+                // If the record was lost, a count would begin below the positions that credentials carry.
+                after = after.with(suspension, System.currentTimeMillis());
             }
             long version = stored.map(Versioned::version).orElse(0L);
             if (after.equals(before) || ofLeader.put(nameOf(person), after, version)) {
                 remember(person, Optional.of(after));
                 unsaved.remove(person, seen);
+                isFailing.set(false);
                 return;
             }
         }
@@ -208,12 +220,16 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
                         || !cached.replace(person, last, new Cached(last.history(), now)))) {
             return last;
         }
-        for (SystemRecords<History> reader : List.of(ofLeader, ofAnyReplica)) {
+        boolean asksLeader = now - leaderFailedNanos >= MAX_AGE_NANOS;
+        for (SystemRecords<History> reader : asksLeader ? List.of(ofLeader, ofAnyReplica) : List.of(ofAnyReplica)) {
             try {
                 History history =
                         reader.get(nameOf(person)).map(Versioned::value).orElse(History.EMPTY);
                 return remember(person, Optional.of(history));
             } catch (MoorageException e) {
+                if (reader.equals(ofLeader)) {
+                    leaderFailedNanos = System.nanoTime();
+                }
                 LOG.debug("cannot read the suspensions of a person: {}", Reasons.of(e));
             }
         }

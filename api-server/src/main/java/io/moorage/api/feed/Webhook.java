@@ -88,6 +88,14 @@ record Webhook(
                         && (author == null || author.signIn().includes(user)));
     }
 
+    /** Whether another person has created it. The two may share the user of a group, and so both count as owners. */
+    boolean isOfOtherPersonThan(Principal principal) {
+        return author != null
+                && author.signIn().usedToken()
+                && !(author.signIn().name().equals(principal.signIn().name())
+                        && author.signIn().issuer().equals(principal.signIn().issuer()));
+    }
+
     /** Returns the volume that the name of a record belongs to; empty if that volume is gone. */
     static Optional<VolumeRef> volumeOf(String name, VolumeAccess volumes) {
         return volumes.plane()

@@ -190,7 +190,10 @@ public final class WebhooksApi {
 
     /** The URL of a receiver often is its credential. A notification has the ARN of its target in that place. */
     private static WebhookInfo json(HttpExchange exchange, String name, Webhook webhook, Webhook.Progress progress) {
-        boolean showsUrl = !webhook.rules().isEmpty() || mayChange(exchange, webhook);
+        boolean showsUrl = !webhook.rules().isEmpty()
+                || (isOwn(exchange, webhook)
+                        && !webhook.isOfOtherPersonThan(exchange.authorizer().principal()))
+                || exchange.authorizer().allows(Permission.MANAGE, scope(exchange, webhook));
         return new WebhookInfo(
                 name,
                 showsUrl ? webhook.url() : UrlSecrets.origin(URI.create(webhook.url())),
