@@ -52,6 +52,10 @@ record AuditedNames(Predicate<String> isEncrypted) {
             return shown(scope);
         }
         String volume = volume(exchange);
+        if (!details.volume.isEmpty() && !isEncrypted.test(volume) && hostNamesEncrypted(exchange.context())) {
+            // If the host's domain is not configured, the start of the key was taken for the bucket.
+            return "...";
+        }
         if (!volume.isEmpty()) {
             String key = details.volume.isEmpty() ? keyInPath(exchange) : details.key;
             return shown(volume + ":" + (key.isEmpty() ? "*" : key));
@@ -101,13 +105,20 @@ record AuditedNames(Predicate<String> isEncrypted) {
                 : context.req().getRequestURI();
     }
 
-    /** For S3, and for requests without a route. */
-    private String withoutKey(Context context) {
+    private boolean hostNamesEncrypted(Context context) {
         String host = context.req().getServerName();
         for (int dot = host.indexOf('.'); dot > 0; dot = host.indexOf('.', dot + 1)) {
             if (isEncrypted.test(host.substring(0, dot))) {
-                return "/...";
+                return true;
             }
+        }
+        return false;
+    }
+
+    /** For S3, and for requests without a route. */
+    private String withoutKey(Context context) {
+        if (hostNamesEncrypted(context)) {
+            return "/...";
         }
         String path = context.req().getRequestURI();
         Matcher segment = SEGMENT.matcher(path);

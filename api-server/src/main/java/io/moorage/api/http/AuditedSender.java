@@ -36,7 +36,7 @@ record AuditedSender(String user, String person, String issuer, String claimedPe
         Throwable cause = failure == null ? null : failure.getCause();
         if (cause instanceof KeyRefusal key) {
             String id = key.accessKeyId();
-            String owner = ownerOfKey.apply(id);
+            String owner = ownerOf(id, ownerOfKey);
             String credential =
                     owner.isEmpty() && !GENERATED_ID.matcher(id).matches() ? "unknown access key" : "access key " + id;
             return new AuditedSender("", key.isProven() ? owner : "", "", key.isProven() ? "" : owner, credential);
@@ -47,10 +47,19 @@ record AuditedSender(String user, String person, String issuer, String claimedPe
                     "", signIn.name(), signIn.issuer(), "", "token of " + signIn.name() + " by " + signIn.issuer());
         }
         if (!signIn.name().isEmpty()) {
-            return new AuditedSender("", ownerOfKey.apply(signIn.name()), "", "", "access key " + signIn.name());
+            return new AuditedSender("", ownerOf(signIn.name(), ownerOfKey), "", "", "access key " + signIn.name());
         }
         return cause instanceof InvalidTokenException token
                 ? new AuditedSender("", "", "", token.claimedName(), "invalid token")
                 : new AuditedSender("", "", "", "", principal.credential());
+    }
+
+    /** The line of a refusal must also be written while Kubernetes does not answer. */
+    private static String ownerOf(String accessKeyId, UnaryOperator<String> ownerOfKey) {
+        try {
+            return ownerOfKey.apply(accessKeyId);
+        } catch (RuntimeException e) {
+            return "";
+        }
     }
 }
