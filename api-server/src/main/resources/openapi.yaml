@@ -921,6 +921,8 @@ paths:
       operationId: getHealth
       tags: [cluster]
       summary: 'Report the health of the cluster: volumes, replicas, lag, leaders, nodes, low disk space'
+      parameters:
+        - {name: resource, in: query, description: 'Only the findings of this resource, such as StorageUser/ann', schema: {type: string}}
       responses: {'200': {description: The report, content: {application/json: {schema: {$ref: '#/components/schemas/HealthReport'}}}}}
   /storage/health/live:
     get: {operationId: getLiveness, tags: [server], summary: Liveness probe, security: [], responses: {'200': {description: The process is alive, content: {application/json: {schema: {$ref: '#/components/schemas/HealthReportProbe'}}}}}}

@@ -12,6 +12,7 @@
       <div><h1>Nodes</h1><p class="muted">${Words.count(page.groups().size(), "group")} on ${Words.count(page.nodes().size(), "storage node")}. ${page.isOneProcess() ? "This server is one process, and keeps one copy. More nodes need a cluster." : "A group keeps working while most of its replicas do."}</p></div>
       @if(operates)<div class="actions"><button type="button" id="add-node" class="primary" data-open="add">@template.parts.icon("plus")Add node</button></div>@endif
     </div>
+    @template.parts.findingsCard(page.findings())
     <div class="card scroll" id="matrix" tabindex="0" role="region" aria-label="Replicas of the groups on the nodes">
       <table class="matrix">
         <thead>

@@ -1,7 +1,6 @@
 @import io.moorage.console.cluster.OverviewPage
 @import io.moorage.console.web.Visit
 @import io.moorage.console.web.Words
-@import io.moorage.sdk.model.Finding
 @param Visit visit
 @param OverviewPage page
 !{var findings = page.findings();}
@@ -31,12 +30,7 @@
           @endif
         </div>
       </div>
-      @for(Finding finding : findings)
-        <div class="finding">
-          <div><strong>${Words.sentence(finding.message())}</strong><p class="muted">${finding.resource()}, ${finding.reason()}: ${finding.remedy()}</p></div>
-          <a class="button" href="${finding.runbook()}" rel="noreferrer" target="_blank">Runbook</a>
-        </div>
-      @endfor
+      @template.parts.findings(findings)
     </section>
 
     <dl class="tiles">

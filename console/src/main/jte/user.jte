@@ -14,6 +14,7 @@
     </div>
     <div class="actions">@template.parts.opener("delete", "Delete", "trash")</div>
   </div>
+  @template.parts.findingsCard(page.findings())
   @template.parts.userNotes(page.isManaged(), page.volumes())
   <div class="split">
     <form class="card" hx-post="${Href.to("user", "user", user.name(), "shown", UsersPage.stateOf(user))}" method="post" autocomplete="off">

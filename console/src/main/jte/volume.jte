@@ -11,6 +11,7 @@
 !{var protection = page.protection();}
 @template.layouts.volumeTab(visit, volume, "volume", content = @`
   <div id="live" class="stack" data-live="${Href.to("volume", "volume", volume.name())}">
+    @template.parts.findingsCard(volume.status().findings())
     @if(!volume.status().reason().isEmpty())
       <div class="banner warn">@template.parts.icon("alert")<p>${Words.sentence(volume.status().reason())}</p></div>
     @endif

@@ -32,6 +32,7 @@
       <a href="${Href.to("manifest", "volume", name)}" aria-current="${tab.equals("manifest") ? "page" : null}">Manifest</a>
     @endif
   </nav>
+  @if(!tab.equals("volume"))@template.parts.findingsCard(volume.status().findings())@endif
   ${content}
   @if(visit.manages(name))@template.parts.cloneDialog(name, "")@endif
 `)

@@ -10,6 +10,8 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.RateLimits;
+import io.moorage.admin.findings.FindingKind;
+import io.moorage.admin.findings.Symptom;
 import io.moorage.api.cluster.BusiestApi;
 import io.moorage.api.cluster.ResourceAccess;
 import io.moorage.api.cluster.ResourcesApi;
@@ -23,8 +25,12 @@ import io.moorage.api.feed.Notifications;
 import io.moorage.api.feed.WebhookDelivery;
 import io.moorage.api.feed.WebhookRights;
 import io.moorage.api.feed.WebhookSymptoms;
+import io.moorage.api.findings.AuditFileSymptoms;
 import io.moorage.api.findings.FindingMetrics;
 import io.moorage.api.findings.HealthSurvey;
+import io.moorage.api.findings.IssuerSymptoms;
+import io.moorage.api.findings.RuleSymptoms;
+import io.moorage.api.findings.ServerSymptoms;
 import io.moorage.api.http.AuditLog;
 import io.moorage.api.http.ClientAddresses;
 import io.moorage.api.http.Listener;
@@ -56,12 +62,14 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.client.kv.Kv;
+import io.moorage.protocol.Reason;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.sdk.model.ClusterState;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,6 +81,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import org.slf4j.LoggerFactory;
 
 /**
  * One API server. It keeps no state outside Kubernetes and the volumes, so any number of them can serve one cluster. Its ports:
@@ -105,6 +114,7 @@ public final class ApiServer implements AutoCloseable {
     private final BucketUpgrade bucketUpgrade;
     private final DayPublisher lifecycleDay;
     private final TrafficHistory traffic;
+    private final ServerSymptoms sharedSymptoms;
     private final FindingMetrics findings;
     private final ConsoleMount console;
 
@@ -143,7 +153,7 @@ public final class ApiServer implements AutoCloseable {
         SessionTokens sessions = new SessionTokens(sessionKeys == null ? null : Path.of(sessionKeys), signIns);
         SignatureV4Verifier signatures = new SignatureV4Verifier(users::find, failures, sessions);
         SecurityTokenService sts = new SecurityTokenService(signIns, tokens, sessions, signatures);
-        WebhookRights webhookRights = new WebhookRights(volumes, signIns, policies);
+        WebhookRights webhookRights = new WebhookRights(signIns, policies);
         webhooks = new WebhookDelivery(
                 volumes,
                 webhookRights,
@@ -186,12 +196,19 @@ public final class ApiServer implements AutoCloseable {
                         .orElse(-1L),
                 () -> resources.storedBytes().orElse(-1),
                 InstantSource.system());
+        IssuerSymptoms issuers = new IssuerSymptoms(tokens, users);
+        Supplier<List<Symptom>> own = () -> ownSymptoms(issuers, sessions);
+        sharedSymptoms = new ServerSymptoms(volumes, own, InstantSource.system());
         HealthSurvey survey = new HealthSurvey(
                 plane,
                 resources,
                 this::certificates,
                 () -> Optional.ofNullable(traffic.overview().growth()),
-                () -> WebhookSymptoms.find(volumes),
+                new HealthSurvey.ServerSources(
+                        own,
+                        sharedSymptoms::ofOthers,
+                        new WebhookSymptoms(volumes, webhookRights, InstantSource.system())::find,
+                        new RuleSymptoms(users, policies)),
                 InstantSource.system());
         findings = new FindingMetrics(plane, survey, registry);
         routes = RestRoutes.of(
@@ -205,8 +222,6 @@ public final class ApiServer implements AutoCloseable {
                 users,
                 suspensions,
                 policies,
-                () -> Stream.concat(tokens.problems().stream(), webhookRights.paused().stream())
-                        .toList(),
                 watchers,
                 config);
         Authenticator authenticator = new Authenticator(users, signatures, tokens, signIns, failures);
@@ -238,6 +253,21 @@ public final class ApiServer implements AutoCloseable {
         if (config.metrics().port() >= 0) {
             others.add(metricsServer(config));
         }
+    }
+
+    /** Returns the troubles that the other API servers cannot see. */
+    private List<Symptom> ownSymptoms(IssuerSymptoms issuers, SessionTokens sessions) {
+        List<Symptom> found = new ArrayList<>(issuers.find());
+        found.addAll(AuditFileSymptoms.of(LoggerFactory.getLogger("audit"), Instant.now()));
+        sessions.keysProblem()
+                .ifPresent(
+                        why -> found.add(FindingKind.RESTART_UNSAFE.of("an API server could not start again: " + why)));
+        Stream.of(bucketUpgrade.health(), lifecycleDay.health(), traffic.health(), suspensions.health())
+                .flatMap(task -> task.problem().stream())
+                .forEach(why -> found.add(FindingKind.JOB_KEEPS_FAILING
+                        .of("in an API server, " + why)
+                        .because(Reason.WORK_STOPPED)));
+        return found;
     }
 
     private SSLContext tlsForClients(ApiConfig config, ResourceAccess resources) throws ConfigException {
@@ -335,6 +365,7 @@ public final class ApiServer implements AutoCloseable {
         bucketUpgrade.start();
         lifecycleDay.start();
         traffic.start();
+        sharedSymptoms.start();
         others.forEach(Javalin::start);
         export(RequestQueue.gauge("thread", this::queuedTasks));
         export(RequestQueue.gauge("byte-limit", limiter::waitingTransfers));
@@ -369,6 +400,7 @@ public final class ApiServer implements AutoCloseable {
         bucketUpgrade.close();
         lifecycleDay.close();
         traffic.close();
+        sharedSymptoms.close();
         watchers.stop();
         s3.close();
         Listener.stop(server);

@@ -62,7 +62,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /** The table of all routes of the JSON APIs. {@code openapi.yaml} declares what each of them understands. */
 final class RestRoutes {
@@ -79,7 +78,6 @@ final class RestRoutes {
             Users users,
             SuspensionRecords suspensions,
             Policies policies,
-            Supplier<List<String>> idleIssuersAndWebhooks,
             Watchers watchers,
             ApiConfig config) {
         AuthorizedVolumes volumes = new AuthorizedVolumes(access);
@@ -93,7 +91,7 @@ final class RestRoutes {
                 survey,
                 server,
                 access.plane(),
-                new HealthApi(access.plane(), policies, users, idleIssuersAndWebhooks, checks::describe),
+                new HealthApi(access.plane(), policies, checks::describe),
                 new VolumesApi(volumes, policies, settings),
                 new UsersApi(users, suspensions, policies)));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));

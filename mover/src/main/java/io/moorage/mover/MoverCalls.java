@@ -116,7 +116,10 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
             throw notKnown("the jobs and their budget are not known yet: the mover has just started or was replaced,");
         }
         // Replication is idle between two rounds also while it sends all the time.
-        JobList list = list(job -> withIdle || job.getState() != JobState.JOB_STATE_IDLE || job.getBytesPerSecond() > 0)
+        JobList list = list(job -> withIdle
+                        || job.getState() != JobState.JOB_STATE_IDLE
+                        || job.getBytesPerSecond() > 0
+                        || job.hasStall())
                 .setSecondsSinceAssignment((int) TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - assignedNanos))
                 .build();
         if (list.getJobsCount() == 0 && !hasUpkeep) {

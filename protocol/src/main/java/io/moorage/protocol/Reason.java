@@ -252,11 +252,15 @@ public enum Reason {
     TOO_MANY_GRANTS("The user has too many grants to get those for the volume of a former bucket."),
 
     // Only findings
+    CHANGES_MISSED("The change feed has dropped changes that a webhook had not delivered."),
     KEYS_UNSENT("The copy at the second site lacks keys."),
     NODE_STOPPING("A storage node is stopping."),
     OBJECTS_DIFFERED("A replica bucket had lost or changed objects, which were sent again."),
     REPLICA_STOPPED("A replica has stopped on a storage node that runs."),
-    WEBHOOK_FAILING("Events cannot be delivered to a webhook.");
+    WEBHOOK_BEHIND("A webhook delivers more slowly than its volume changes."),
+    WEBHOOK_FAILING("Events cannot be delivered to a webhook."),
+    WEBHOOK_PAUSED("A webhook lacks its target, or the right to read the changes."),
+    WORK_STOPPED("A job, or a recurring task of a server, does not advance.");
 
     private static final ImmutableMap<String, Reason> BY_SPELLING =
             Maps.uniqueIndex(List.of(values()), Reason::toString);

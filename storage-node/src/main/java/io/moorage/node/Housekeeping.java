@@ -13,6 +13,8 @@ import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.TaskHealth;
 import io.moorage.protocol.TimeScale;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ExpireLeases;
@@ -20,8 +22,11 @@ import io.moorage.protocol.v1.VerifyState;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -33,7 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs the node's periodic jobs on seven threads. {@link #start} lists them. A job that fails is logged and runs again at its next
- * turn; it never overlaps with itself.
+ * turn; it never overlaps with itself. The node reports those that keep failing or hang.
  */
 final class Housekeeping implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Housekeeping.class);
@@ -74,6 +79,11 @@ final class Housekeeping implements AutoCloseable {
 
     /** By group: the log index whose state this node has last proposed for comparison. */
     private final Map<UUID, Long> comparedIndexes = new HashMap<>();
+
+    private final List<TaskHealth> healths = new CopyOnWriteArrayList<>();
+
+    /** A failure in the job that this thread runs. It may concern one replica, and then the job continues with the others. */
+    private final ThreadLocal<String> failure = new ThreadLocal<>();
 
     private long comparisons;
     private long lastAuditNanos = System.nanoTime();
@@ -269,6 +279,7 @@ final class Housekeeping implements AutoCloseable {
                 LOG.debug("group {}: {}", group, e.getMessage());
             } catch (IOException | RuntimeException e) {
                 LOG.warn("group {}: housekeeping failed and will be repeated: {}", group, e.toString());
+                failure.set("group " + group + ": " + Reasons.of(e));
             }
         }
     }
@@ -300,13 +311,24 @@ final class Housekeeping implements AutoCloseable {
     }
 
     private void add(long activeMs, long idleMs, String name, Job job) {
+        TaskHealth health = new TaskHealth(name, System::nanoTime);
+        healths.add(health);
         jobs.add(activeMs, idleMs, () -> {
+            health.begin();
+            failure.remove();
             try {
                 job.run();
             } catch (Exception e) {
                 LOG.warn("{} failed and will be repeated: {}", name, e.toString());
+                failure.set(Reasons.of(e));
             }
+            Optional.ofNullable(failure.get()).ifPresentOrElse(health::fail, health::succeed);
         });
+    }
+
+    /** Returns one sentence for each job that has stopped. */
+    List<String> problems() {
+        return healths.stream().flatMap(health -> health.problem().stream()).toList();
     }
 
     @Override

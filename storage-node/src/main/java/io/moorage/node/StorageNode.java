@@ -147,11 +147,18 @@ public final class StorageNode implements AutoCloseable {
                     new ScrubInterval(config.scrub().interval(), identity.id(), directory.createdMs()),
                     clock));
             metrics = new NodeMetrics(raft, space, scrubber, directory.root());
-            part(new Housekeeping(raft, peers, space, checkpoints, config, directory))
-                    .start();
+            Housekeeping housekeeping = part(new Housekeeping(raft, peers, space, checkpoints, config, directory));
+            housekeeping.start();
             scrubber.begin();
             nodeService = new NodeServiceImpl(
-                    config, identity, raft, space, scrubber, clock.millis(), pool("admin", 16, 1024));
+                    config,
+                    identity,
+                    raft,
+                    space,
+                    scrubber,
+                    housekeeping::problems,
+                    clock.millis(),
+                    pool("admin", 16, 1024));
             ServerServiceDefinition extents = new ExtentServiceImpl(raft, space, clock, reads, downloads).definition();
             List<ServerInterceptor> authorization = tls == null ? List.of() : List.of(new CallerRoles());
             ServerCallExecutorSupplier executors = GrpcCalls.executors(handlers);

@@ -91,7 +91,15 @@ public enum FindingKind {
             Severity.WARNING,
             "MoorageReplicationBehind",
             "Check that the operator runs and nothing is paused. Then check the link and the primary site. Fail over if that site is lost."),
-    JOB_KEEPS_FAILING(Severity.WARNING, "MoorageJobKeepsFailing", "Remove the cause. The job retries by itself."),
+    ISSUER_UNUSABLE(
+            Severity.WARNING,
+            "IssuerUnusable",
+            "Bring the issuer back, or correct what the message names. Access keys still work."),
+    WEBHOOK_STOPPED(
+            Severity.WARNING,
+            "WebhookStopped",
+            "Remove the cause before the change feed drops the waiting changes, or delete the webhook or the bucket's notification."),
+    JOB_KEEPS_FAILING(Severity.WARNING, "MoorageJobKeepsFailing", "Remove the cause. The work continues by itself."),
     MOVER_UNAVAILABLE(Severity.WARNING, "MoorageMoverDown", "Look at the mover's pod, and at its log."),
     OPERATOR_SILENT(Severity.WARNING, "MoorageClusterNotReconciled", "Look at the operator's pods, and at their logs."),
     STATE_UNKNOWN(
@@ -106,6 +114,14 @@ public enum FindingKind {
             Severity.WARNING,
             "MoorageFinding",
             "Correct what the message names. The events of the resource have details."),
+    RULE_DOUBTFUL(
+            Severity.WARNING,
+            "MoorageFinding",
+            "Correct or remove the grant or rule, which may not do what you meant."),
+    JOB_WAITS(
+            Severity.INFO,
+            "MoorageJobKeepsFailing",
+            "Remove the cause, unless it ends by itself. After an hour, this finding becomes a warning."),
     REPLICAS_NOT_READY(
             Severity.INFO,
             "MoorageReplicaLags",

@@ -2,11 +2,11 @@ package io.moorage.api.cluster;
 
 import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.ManagedVolume;
+import io.moorage.api.errors.Problem;
 import io.moorage.api.findings.Availability;
 import io.moorage.api.findings.HealthSurvey;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer.Policies;
-import io.moorage.api.users.Users;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.NodeReport;
@@ -32,7 +32,6 @@ public final class HealthApi {
 
     private final ControlPlane plane;
     private final Policies policies;
-    private final RuleWarnings rules;
     private final Supplier<List<String>> runningChecks;
     private final ReentrantLock probing = new ReentrantLock();
     private volatile Probe last;
@@ -40,14 +39,8 @@ public final class HealthApi {
     /** @param failure null if the cluster has answered */
     private record Probe(long nanos, String failure) {}
 
-    public HealthApi(
-            ControlPlane plane,
-            Policies policies,
-            Users users,
-            Supplier<List<String>> pausedWebhooks,
-            Supplier<List<String>> runningChecks) {
+    public HealthApi(ControlPlane plane, Policies policies, Supplier<List<String>> runningChecks) {
         this.runningChecks = runningChecks;
-        this.rules = new RuleWarnings(users, policies, pausedWebhooks);
         this.policies = policies;
         this.plane = plane;
     }
@@ -94,15 +87,14 @@ public final class HealthApi {
 
     /** Answers with the findings, and with the volumes and nodes. */
     public void report(HttpExchange exchange, HealthSurvey survey) throws IOException {
+        String resource = exchange.query("resource");
+        if (!resource.isEmpty() && !resource.matches("[A-Z]\\w*/.+")) {
+            throw Problem.invalid("resource '" + resource + "' must be KIND/NAME, such as Volume/photos");
+        }
         Availability seen = Availability.of(plane);
         ClusterSnapshot cluster = seen.cluster();
-        boolean unavailable = seen.status().equals("Unavailable");
-        Users.ClusterRole role = exchange.authorizer().principal().clusterRole();
-        // They quote grants and policies, which only administrators may read.
-        boolean showsRules = !unavailable && role == Users.ClusterRole.ADMIN;
-        List<String> names = seen.volumes().stream()
-                .map(volume -> volume.volume().getSpec().getName())
-                .toList();
+        HealthSurvey.Result found =
+                survey.survey(seen, exchange.authorizer().principal().clusterRole(), resource);
         exchange.json(
                 200,
                 new HealthReport(
@@ -112,13 +104,13 @@ public final class HealthApi {
                         plane.healing(),
                         spaceWarning(cluster),
                         publicVolumes(seen.volumes()),
-                        showsRules ? rules.list(names) : List.of(),
+                        found.doubts(),
                         seen.volumes().stream().map(VolumeJson::of).toList(),
                         NodesApi.json(seen.nodes()),
                         freeing(cluster),
-                        unavailable ? List.of() : runningChecks.get(),
+                        seen.isUnavailable() ? List.of() : runningChecks.get(),
                         plane.isUnreachable(),
-                        survey.findings(seen, role)));
+                        found.findings()));
     }
 
     /**

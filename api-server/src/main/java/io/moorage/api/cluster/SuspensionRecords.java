@@ -10,6 +10,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.TaskHealth;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
@@ -105,6 +106,7 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
     private final ScheduledExecutorService saver =
             new ScheduledThreadPoolExecutor(1, DaemonThreads.named("suspensions"));
     private final AtomicBoolean isSaveDue = new AtomicBoolean();
+    private final TaskHealth health = new TaskHealth("storing suspensions", System::nanoTime);
 
     public SuspensionRecords(VolumeAccess volumes) {
         SystemRecords<History> records = new SystemRecords<>(volumes, "suspensions/", History.class);
@@ -128,10 +130,18 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
         }
     }
 
+    public TaskHealth health() {
+        return health;
+    }
+
     private void saveAll() {
+        health.begin();
         isSaveDue.set(false);
         unsaved.keySet().forEach(this::trySave);
-        if (!unsaved.isEmpty()) {
+        if (unsaved.isEmpty()) {
+            health.succeed();
+        } else {
+            health.fail("the volume 'system' does not take them; delete no suspended user until it does");
             scheduleSave(RETRY_MS);
         }
     }

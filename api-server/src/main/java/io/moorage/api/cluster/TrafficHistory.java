@@ -12,6 +12,7 @@ import io.moorage.api.volumes.SystemRecords.Versioned;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.TaskHealth;
 import io.moorage.sdk.model.TrafficReport;
 import io.moorage.sdk.model.TrafficReport.Growth;
 import io.moorage.sdk.model.TrafficReport.Point;
@@ -117,6 +118,7 @@ public final class TrafficHistory implements AutoCloseable {
     private volatile Others others =
             new Others(List.of(), Map.of(), "the records of the other API servers are not read yet");
     private volatile long nextUpkeepMinute;
+    private final TaskHealth health = new TaskHealth("recording the traffic and the use of space", System::nanoTime);
 
     /** The used bytes are those of all disks, the stored ones those of all replicas of volumes. Each is -1 while it is not known. */
     public TrafficHistory(
@@ -146,12 +148,19 @@ public final class TrafficHistory implements AutoCloseable {
                 TimeUnit.MILLISECONDS);
     }
 
+    public TaskHealth health() {
+        return health;
+    }
+
     /** Books the traffic since the last call on the minute that has just ended, and shares it. */
     public void endMinute() {
         long ended = clock.millis() / MINUTE_MS - 1;
+        health.begin();
         try {
             book(ended).ifPresent(own -> publish(own, ended));
+            health.succeed();
         } catch (RuntimeException e) {
+            health.fail(Reasons.of(e));
             LOG.debug("cannot share the traffic of this server; the next minute with traffic does: {}", Reasons.of(e));
         }
     }

@@ -134,7 +134,8 @@ public final class VolumesApi {
         Optional<ManagedVolume> status =
                 exchange.waitTime().map(wait -> plane.volume(name, wait)).orElseGet(() -> plane.volume(name));
         ClusterRole role = exchange.authorizer().principal().clusterRole();
-        List<Finding> findings = survey.findingsOf(status.orElseThrow(() -> missing(name)), role);
+        boolean manages = exchange.authorizer().allows(Permission.MANAGE, Scope.below(name, ""));
+        List<Finding> findings = survey.findingsOf(status.orElseThrow(() -> missing(name)), role, manages);
         exchange.json(200, details(exchange, name, status, findings));
     }
 
@@ -242,11 +243,8 @@ public final class VolumesApi {
             exchange.authorizer().check(Permission.MANAGE, Scope.below(name, ""));
         }
         exchange.audit().setRequested(body);
-        VolumeChange change = plane.updateVolume(
-                name,
-                settings(exchange, body),
-                waitTime(exchange),
-                Optional.of(volume -> {
+        VolumeChange change =
+                plane.updateVolume(name, settings(exchange, body), waitTime(exchange), Optional.of(volume -> {
                     VolumeInfo present = VolumeJson.of(volume);
                     InternalRequest.conditionOf(exchange, VolumeInfo.class).ifPresent(check -> check.accept(present));
                     exchange.audit().setFormer(present);

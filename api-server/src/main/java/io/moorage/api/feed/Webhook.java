@@ -6,6 +6,8 @@ import io.moorage.api.users.Users.User;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.kv.Kv.ChangeQuery;
+import io.moorage.client.kv.Position;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -53,6 +55,7 @@ record Webhook(
 
     static final String CHANGES = "changes";
     static final String S3 = "s3";
+    private static final int BATCH = 100;
 
     Webhook {
         owners = owners == null ? List.of() : List.copyOf(owners);
@@ -102,6 +105,17 @@ record Webhook(
                 : rules.stream().flatMap(NotificationRule::prefixes).distinct().toList();
     }
 
+    /** Returns the position before the next delivery; empty for the oldest change. */
+    Optional<Position> position(Progress progress) {
+        return Optional.ofNullable(progress.position() == null ? start : progress.position())
+                .map(Position::parse);
+    }
+
+    /** Returns the query for the next delivery. */
+    ChangeQuery nextBatch(Progress progress) {
+        return new ChangeQuery(position(progress), prefix, BATCH, false, !rules.isEmpty());
+    }
+
     /** Returns the receiver; empty if the rules name a target that does not exist. */
     Optional<NotificationTarget> receiver(Function<String, Optional<NotificationTarget>> targets) {
         return rules.isEmpty()
@@ -118,22 +132,36 @@ record Webhook(
      * @param lastError of the last failed attempt, or ""
      * @param lastDeliveredAt ISO 8601, or null
      * @param missedUpTo changes up to this version were compacted before they could be delivered; null = none
+     * @param missedAt when the last such gap was found, in ISO 8601; null if there was none, and in a record of an earlier release
      */
     record Progress(
-            String position, long delivered, long failures, String lastError, String lastDeliveredAt, Long missedUpTo) {
+            String position,
+            long delivered,
+            long failures,
+            String lastError,
+            String lastDeliveredAt,
+            Long missedUpTo,
+            String missedAt) {
         static final String RECORDS = "feeds/progress/";
-        static final Progress NONE = new Progress(null, 0, 0, "", null, null);
+        static final Progress NONE = new Progress(null, 0, 0, "", null, null, null);
 
         Progress afterFailure(String error) {
-            return new Progress(position, delivered, failures + 1, error, lastDeliveredAt, missedUpTo);
+            return new Progress(position, delivered, failures + 1, error, lastDeliveredAt, missedUpTo, missedAt);
         }
 
         Progress afterDelivery(String next, int changes, String at) {
-            return new Progress(next, delivered + changes, 0, "", at, missedUpTo);
+            return new Progress(next, delivered + changes, 0, "", at, missedUpTo, missedAt);
         }
 
         Progress afterGap(String next, long upTo) {
-            return new Progress(next, delivered, failures, lastError, lastDeliveredAt, upTo);
+            return new Progress(
+                    next,
+                    delivered,
+                    failures,
+                    lastError,
+                    lastDeliveredAt,
+                    upTo,
+                    Instant.now().toString());
         }
     }
 }

@@ -13,7 +13,6 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.kv.Election;
-import io.moorage.client.kv.Kv.ChangeQuery;
 import io.moorage.client.kv.Kv.ChangeSet;
 import io.moorage.client.kv.Lock;
 import io.moorage.client.kv.Position;
@@ -55,7 +54,6 @@ public final class WebhookDelivery implements AutoCloseable {
     private static final int MAX_SKIPPED_POLLS = 30;
     private static final long IDLE_MS = 300;
     private static final ExponentialBackoff BACK_OFF = ExponentialBackoff.ofSeconds(1, 300);
-    private static final int BATCH = 100;
     /** Versions that an idle webhook may lag behind before its progress is stored. */
     private static final long MAX_UNSAVED_VERSIONS = 4096L * 1000;
 
@@ -229,19 +227,10 @@ public final class WebhookDelivery implements AutoCloseable {
         if (refusal.isPresent()) {
             return pause(name, progress, version, refusal.get());
         }
-        String position = progress.position() == null ? webhook.start() : progress.position();
         ChangeSet set;
         try {
             set = AuthorizedFeed.ofWebhook(owners, volumes, volume)
-                    .changes(
-                            new ChangeQuery(
-                                    Optional.ofNullable(position).map(Position::parse),
-                                    webhook.prefix(),
-                                    BATCH,
-                                    false,
-                                    !webhook.rules().isEmpty()),
-                            webhook.prefixes(),
-                            Duration.ofSeconds(1));
+                    .changes(webhook.nextBatch(progress), webhook.prefixes(), Duration.ofSeconds(1));
         } catch (Problem e) {
             // The rights have changed during the wait. The next step records the reason.
             return IDLE_MS;
@@ -259,7 +248,7 @@ public final class WebhookDelivery implements AutoCloseable {
         if (set.changes().isEmpty()) {
             // Stores progress occasionally even if the prefix matches nothing, or compaction would overtake it.
             boolean lagging = set.next().version()
-                            - (position == null ? 0 : Position.parse(position).version())
+                            - webhook.position(progress).map(Position::version).orElse(0L)
                     > MAX_UNSAVED_VERSIONS;
             if (lagging || set.more() || progress.failures() > 0) {
                 save(name, progress.afterDelivery(set.next().toString(), 0, progress.lastDeliveredAt()), version);

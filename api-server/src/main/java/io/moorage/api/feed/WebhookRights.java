@@ -9,14 +9,7 @@ import io.moorage.api.security.Principal;
 import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.api.security.token.SignIns;
 import io.moorage.api.users.Users.Subject;
-import io.moorage.api.volumes.SystemRecords;
-import io.moorage.api.volumes.VolumeAccess;
-import io.moorage.protocol.v1.Consistency;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -27,14 +20,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class WebhookRights {
-    private static final Duration STATUS_DEADLINE = Duration.ofSeconds(2);
-
-    private final VolumeAccess volumes;
     private final SignIns signIns;
     private final Policies policies;
 
-    public WebhookRights(VolumeAccess volumes, SignIns signIns, Policies policies) {
-        this.volumes = volumes;
+    public WebhookRights(SignIns signIns, Policies policies) {
         this.signIns = signIns;
         this.policies = policies;
     }
@@ -88,27 +77,8 @@ public final class WebhookRights {
                                 + "): give an owner the grant and exempt that user from each Deny, or create the webhook anew as a user who may");
     }
 
-    /** Returns one sentence for each webhook that may not deliver or does not know its person, for the status of the cluster. */
-    public List<String> paused() {
-        Map<String, NotificationTarget> targets =
-                readForStatus(volumes, NotificationTarget.RECORDS, NotificationTarget.class);
-        List<String> paused = new ArrayList<>();
-        readForStatus(volumes, Webhook.RECORDS, Webhook.class).forEach((name, webhook) -> {
-            String[] path = name.split("/", 3);
-            Optional<NotificationTarget> receiver =
-                    webhook.receiver(target -> Optional.ofNullable(targets.get(target)));
-            if (Webhook.volumeOf(name, volumes).isPresent()) {
-                receiver.map(target -> refusal(ofOwners(webhook, target.url()), webhook, path[0]))
-                        .orElse(Optional.of("its notification target does not exist"))
-                        .map(why -> "delivers nothing, because " + why)
-                        .or(() -> findMissingPerson(webhook))
-                        .ifPresent(state -> paused.add("volume " + path[0] + ": webhook " + path[2] + " " + state));
-            }
-        });
-        return paused;
-    }
-
-    private Optional<String> findMissingPerson(Webhook webhook) {
+    /** Says why a webhook may outlast the access of its author; empty if it cannot. */
+    Optional<String> findMissingPerson(Webhook webhook) {
         boolean mayBeOfPerson = authorOf(webhook).signIn().name().isEmpty()
                 && principalOf(webhook).users().stream()
                         .flatMap(user -> user.subjects().stream())
@@ -117,12 +87,5 @@ public final class WebhookRights {
                 ? Optional.of(
                         "is from an earlier release, and may outlast the access of the person who made it; create it anew")
                 : Optional.empty();
-    }
-
-    /** Reads records for the status of the cluster, which must not wait for a leader. */
-    static <T> Map<String, T> readForStatus(VolumeAccess volumes, String prefix, Class<T> type) {
-        return new SystemRecords<>(volumes, prefix, type)
-                .readingWith(Consistency.CONSISTENCY_EVENTUAL, STATUS_DEADLINE)
-                .all("");
     }
 }

@@ -91,6 +91,15 @@ public record Availability(
                 cluster);
     }
 
+    /** False if the list of volumes is empty because it could not be read. */
+    boolean knowsVolumes() {
+        return symptoms.stream().noneMatch(symptom -> symptom.kind() == FindingKind.CLUSTER_NOT_READY);
+    }
+
+    public boolean isUnavailable() {
+        return status.equals("Unavailable");
+    }
+
     static List<Symptom> ofNodes(List<ManagedNode> nodes, ClusterSnapshot cluster) {
         List<Symptom> found = new ArrayList<>();
         List<String> silent = nodes.stream()
@@ -117,6 +126,9 @@ public record Availability(
                         .of(resource, "the storage node is stopping")
                         .because(Reason.NODE_STOPPING));
             }
+            info.getStoppedTasksList()
+                    .forEach(task -> found.add(
+                            FindingKind.JOB_KEEPS_FAILING.of(resource, task).because(Reason.WORK_STOPPED)));
             long aheadMs = info.getClockAheadMs();
             if (aheadMs != 0) {
                 found.add(FindingKind.CLOCK_SKEW.of(

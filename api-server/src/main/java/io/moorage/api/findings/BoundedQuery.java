@@ -34,6 +34,7 @@ final class BoundedQuery<T> {
     private final Duration wait;
     private final LongSupplier nanoClock;
     private Future<?> running = CompletableFuture.completedFuture(null);
+    private long startedNanos;
     private volatile @Nullable Answer<T> last;
 
     BoundedQuery(Supplier<T> source, Duration wait, LongSupplier nanoClock) {
@@ -42,26 +43,48 @@ final class BoundedQuery<T> {
         this.nanoClock = nanoClock;
     }
 
-    /** Returns empty if the source has failed, or has not answered in the last two minutes. */
+    /** Asks the source. Returns empty if it has failed, or has not answered in the last two minutes. */
     Optional<T> get() {
-        try {
-            Uninterruptibles.getUninterruptibly(start(), wait);
-        } catch (ExecutionException e) {
-            LOG.warn("cannot determine the findings", e.getCause());
-            last = null;
-        } catch (TimeoutException e) {
-            LOG.debug("a source of findings is slow, so its former answer is shown");
-        }
-        return Optional.ofNullable(last)
-                .filter(answer -> nanoClock.getAsLong() - answer.nanos() < MAX_AGE.toNanos())
-                .map(Answer::value);
+        renew(Duration.ZERO);
+        return await(wait);
     }
 
-    private synchronized Future<?> start() {
-        if (running.isDone()) {
-            running =
-                    CompletableFuture.runAsync(() -> last = new Answer<>(source.get(), nanoClock.getAsLong()), THREADS);
+    /** Starts a query, unless one runs or the last answer is younger than an age. Does not block. */
+    synchronized void renew(Duration maxAge) {
+        if (running.isDone() && answer(maxAge).isEmpty()) {
+            startedNanos = System.nanoTime();
+            running = CompletableFuture.runAsync(this::ask, THREADS);
         }
-        return running;
+    }
+
+    private void ask() {
+        try {
+            last = new Answer<>(source.get(), nanoClock.getAsLong());
+        } catch (RuntimeException e) {
+            LOG.warn("cannot determine the findings", e);
+            last = null;
+        }
+    }
+
+    /** Like {@link #get}, without a new query. The patience counts from the start of the running one, so waits for several do not add up. */
+    Optional<T> await(Duration patience) {
+        Future<?> query;
+        Duration left;
+        synchronized (this) {
+            query = running;
+            left = patience.minusNanos(System.nanoTime() - startedNanos);
+        }
+        try {
+            Uninterruptibles.getUninterruptibly(query, left);
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.debug("a source of findings has not answered, so its former answer is shown", e);
+        }
+        return answer(MAX_AGE);
+    }
+
+    private Optional<T> answer(Duration maxAge) {
+        return Optional.ofNullable(last)
+                .filter(answer -> nanoClock.getAsLong() - answer.nanos() < maxAge.toNanos())
+                .map(Answer::value);
     }
 }

@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Makes the list of findings from the storage nodes, the statuses of all resources, the mover and this server's certificates. A source that
+ * Makes the list of findings from the storage nodes, the statuses of all resources, the mover and the API servers' own work. A source that
  * does not answer is a finding. It works only when it is asked. Thread-safe.
  */
 @NullMarked
@@ -39,58 +39,126 @@ public final class HealthSurvey {
 
     private static final Duration SOURCE_WAIT = Duration.ofSeconds(2);
 
-    /** Short, because this source hangs in every outage. */
-    private static final Duration WEBHOOKS_WAIT = Duration.ofMillis(300);
+    /** For the sources that hang in every outage, and for the request for one volume. */
+    private static final Duration SHORT_WAIT = Duration.ofMillis(300);
+
+    /** Programs poll a volume, so its findings reuse the answers of the sources that cover all volumes. */
+    private static final Duration REUSED_FOR = Duration.ofSeconds(2);
+
+    private static final int MAX_JOINED_MESSAGES = 5;
+    private static final int MAX_DOUBTS = 100;
 
     /** As for the alert MoorageDiskFillsUp. */
     private static final Duration FULL_WITHIN = Duration.ofDays(4);
 
     private static final Set<FindingKind> OF_QUOTAS = Set.of(FindingKind.VOLUME_FULL, FindingKind.VOLUME_NEARLY_FULL);
 
+    /** Their messages quote grants, policies and the settings of issuers, which only administrators may read. */
+    private static final Set<FindingKind> OF_RULES = Set.of(FindingKind.RULE_DOUBTFUL, FindingKind.ISSUER_UNUSABLE);
+
     /** The messages of these resources can name files and grants, which the role Viewer does not reveal. */
     private static final List<String> FOR_ADMINISTRATORS =
             List.of("Backup/", "ScheduledBackup/", "Restore/", "StorageUser/", "Webhook/");
+
+    /**
+     * What the API servers know of their own work.
+     *
+     * @param ofThisServer its issuers and recurring tasks; it blocks for seconds at most. The other sources may hang
+     */
+    public record ServerSources(
+            Supplier<List<Symptom>> ofThisServer,
+            Supplier<List<Symptom>> ofOtherServers,
+            Supplier<List<Symptom>> webhooks,
+            RuleSymptoms rules) {}
+
+    /**
+     * The findings for one reader.
+     *
+     * @param findings the worst first
+     * @param doubts the messages about rules, issuers and paused webhooks, for clients that know only the field ruleWarnings
+     */
+    public record Result(List<Finding> findings, List<String> doubts) {}
 
     private final ControlPlane plane;
     private final ReportedState reported;
     private final Supplier<List<TlsIdentity>> certificates;
     private final Supplier<Optional<Growth>> growth;
+    private final ServerSources servers;
     private final InstantSource clock;
     private final BoundedQuery<List<Symptom>> resources;
     private final BoundedQuery<List<Symptom>> jobs;
     private final BoundedQuery<List<Symptom>> webhooks;
+    private final BoundedQuery<List<Symptom>> otherServers;
 
     public HealthSurvey(
             ControlPlane plane,
             ReportedState reported,
             Supplier<List<TlsIdentity>> certificates,
             Supplier<Optional<Growth>> growth,
-            Supplier<List<Symptom>> webhooks,
+            ServerSources servers,
             InstantSource clock) {
         this.plane = plane;
         this.reported = reported;
         this.certificates = certificates;
         this.growth = growth;
+        this.servers = servers;
         this.clock = clock;
         this.resources = new BoundedQuery<>(reported::symptoms, SOURCE_WAIT, System::nanoTime);
         this.jobs = new BoundedQuery<>(this::askMover, SOURCE_WAIT, System::nanoTime);
-        this.webhooks = new BoundedQuery<>(webhooks, WEBHOOKS_WAIT, System::nanoTime);
+        this.webhooks = new BoundedQuery<>(servers.webhooks(), SOURCE_WAIT, System::nanoTime);
+        this.otherServers = new BoundedQuery<>(servers.ofOtherServers(), SOURCE_WAIT, System::nanoTime);
     }
 
-    /** Returns all findings, the worst first. */
-    public List<Finding> findings(Availability seen, ClusterRole reader) {
-        return symptoms(seen).stream()
+    /** Returns the findings of one resource, such as StorageUser/ann, or with "" those of all. */
+    public Result survey(Availability seen, ClusterRole reader, String resource) {
+        List<Symptom> found = observe(seen).stream()
+                .filter(each -> resource.isEmpty() || resource(each).equals(resource))
+                .toList();
+        return new Result(
+                condense(found).stream()
+                        .map(each -> finding(each, mayRead(each, reader)))
+                        .toList(),
+                found.stream()
+                        .filter(each -> reader == ClusterRole.ADMIN
+                                && (OF_RULES.contains(each.kind()) || Reason.WEBHOOK_PAUSED.is(each.reason())))
+                        .map(Symptom::message)
+                        .distinct()
+                        .limit(MAX_DOUBTS)
+                        .toList());
+    }
+
+    private static boolean mayRead(Symptom symptom, ClusterRole reader) {
+        return reader == ClusterRole.ADMIN
+                || (reader != ClusterRole.NONE
+                        && !OF_RULES.contains(symptom.kind())
+                        && FOR_ADMINISTRATORS.stream().noneMatch(symptom.resource()::startsWith));
+    }
+
+    /**
+     * Returns the findings of one volume, and of the webhooks, jobs and resources that work for it. A reader without a role may have a grant
+     * for only some keys, so gets only the volume's own findings, and no message that can name keys.
+     *
+     * @param manages whether the reader manages the whole volume, and so sees all its webhooks
+     */
+    public List<Finding> findingsOf(ManagedVolume volume, ClusterRole reader, boolean manages) {
+        String name = volume.volume().getSpec().getName();
+        List<Symptom> found = symptomsOf(volume);
+        List<BoundedQuery<List<Symptom>>> sources = manages ? List.of(webhooks) : List.of();
+        if (reader != ClusterRole.NONE) {
+            found.addAll(servers.rules().ofVolumes(List.of(name)));
+            sources = List.of(webhooks, jobs, resources);
+        }
+        sources.forEach(source -> source.renew(REUSED_FOR));
+        sources.stream()
+                .flatMap(source -> source.await(SHORT_WAIT).orElse(List.of()).stream())
+                .filter(each -> each.affects(name))
+                .forEach(found::add);
+        return condense(found).stream()
                 .map(each -> finding(
                         each,
-                        reader == ClusterRole.ADMIN
-                                || FOR_ADMINISTRATORS.stream().noneMatch(each.resource()::startsWith)))
-                .toList();
-    }
-
-    /** Returns the findings of one volume. A reader without a role may have a grant for only some keys, and other messages can name keys. */
-    public List<Finding> findingsOf(ManagedVolume volume, ClusterRole reader) {
-        return condense(symptomsOf(volume)).stream()
-                .map(each -> finding(each, reader != ClusterRole.NONE || OF_QUOTAS.contains(each.kind())))
+                        mayRead(each, reader)
+                                || OF_QUOTAS.contains(each.kind())
+                                || (manages && each.kind() == FindingKind.WEBHOOK_STOPPED)))
                 .toList();
     }
 
@@ -114,26 +182,51 @@ public final class HealthSurvey {
     }
 
     List<Symptom> symptoms(Availability seen) {
+        return condense(observe(seen));
+    }
+
+    private List<Symptom> observe(Availability seen) {
+        List.of(jobs, resources, webhooks, otherServers).forEach(source -> source.renew(Duration.ZERO));
         List<Symptom> found = new ArrayList<>(seen.symptoms());
+        found.addAll(servers.ofThisServer().get());
         found.addAll(ServedCertificates.judge(certificates.get(), clock.instant()));
         seen.nodes().forEach(node -> found.addAll(ScrubSymptoms.of(node, clock.instant())));
         seen.volumes().forEach(volume -> found.addAll(symptomsOf(volume)));
-        found.addAll(jobs.get()
+        found.addAll(jobs.await(SOURCE_WAIT)
                 .orElseGet(
                         () -> List.of(FindingKind.MOVER_UNAVAILABLE.of("the mover has not listed its jobs in time"))));
         found.addAll(resources
-                .get()
+                .await(SOURCE_WAIT)
                 .orElseGet(() ->
                         List.of(FindingKind.STATE_UNKNOWN.of("Kubernetes has not listed the resources in time"))));
-        // Their records are in a volume, which has its own finding if it does not answer.
-        webhooks.get().ifPresent(found::addAll);
+        found.addAll(readRecords(seen));
+        if (seen.knowsVolumes()) {
+            List<String> names = seen.volumes().stream()
+                    .map(volume -> volume.volume().getSpec().getName())
+                    .toList();
+            Set<String> existing = Set.copyOf(names);
+            found.addAll(servers.rules().ofVolumes(names));
+            found.addAll(servers.rules().ofUsers(existing));
+            found.removeIf(each -> JobSymptoms.waitsForDeletedVolume(each, existing));
+        }
         forecast().filter(any -> seen.cluster().fullNodes().isEmpty()).ifPresent(found::add);
         if (found.stream()
                 .anyMatch(each -> each.kind() == FindingKind.REPLICAS_LOST || each.kind() == FindingKind.NO_LEADER)) {
             // These only follow from it, and the advice in a condition may be outdated.
             found.removeIf(each -> each.kind() == FindingKind.REPLICAS_NOT_READY);
         }
-        return condense(found);
+        return found;
+    }
+
+    /** Asks the sources whose records are in a volume. In an outage, their silence only follows from it. */
+    private List<Symptom> readRecords(Availability seen) {
+        boolean isReady = seen.status().equals("Ready");
+        Duration wait = seen.isUnavailable() ? SHORT_WAIT : SOURCE_WAIT;
+        List<Symptom> found = new ArrayList<>(webhooks.await(wait)
+                .orElseGet(() -> List.of(FindingKind.STATE_UNKNOWN.of("the webhooks have not been checked in time"))));
+        found.removeIf(each -> !isReady && each.kind() == FindingKind.STATE_UNKNOWN);
+        otherServers.await(wait).ifPresent(found::addAll);
+        return found;
     }
 
     private List<Symptom> symptomsOf(ManagedVolume volume) {
@@ -191,11 +284,38 @@ public final class HealthSurvey {
                 Duration.ofSeconds(Math.round(days * Duration.ofDays(1).toSeconds())));
     }
 
+    /** Several rules or tasks of one resource are different troubles with the same reason, so their finding names them all. */
+    private static List<Symptom> joinMessages(List<Symptom> all) {
+        Map<List<String>, List<Symptom>> joinable = new LinkedHashMap<>();
+        List<Symptom> joined = new ArrayList<>();
+        for (Symptom each : all) {
+            if (OF_RULES.contains(each.kind()) || Reason.WORK_STOPPED.is(each.reason())) {
+                joinable.computeIfAbsent(List.of(each.reason(), each.resource()), key -> new ArrayList<>())
+                        .add(each);
+            } else {
+                joined.add(each);
+            }
+        }
+        for (List<Symptom> alike : joinable.values()) {
+            List<String> messages =
+                    alike.stream().map(Symptom::message).distinct().toList();
+            int shown = Math.min(messages.size(), MAX_JOINED_MESSAGES);
+            Symptom first = alike.get(0);
+            joined.add(new Symptom(
+                    first.kind(),
+                    first.reason(),
+                    first.resource(),
+                    String.join("; ", messages.subList(0, shown))
+                            + (shown < messages.size() ? "; and " + (messages.size() - shown) + " more" : "")));
+        }
+        return joined;
+    }
+
     /** Keeps the worst symptom for each reason and resource, and of equally bad ones the first. Sorts and bounds the list. */
     static List<Symptom> condense(List<Symptom> all) {
         Set<List<String>> seen = new HashSet<>();
         Map<Map.Entry<FindingKind, String>, List<Symptom>> byReason = new LinkedHashMap<>();
-        for (Symptom each : all.stream()
+        for (Symptom each : joinMessages(all).stream()
                 .sorted(Comparator.comparing(Symptom::kind).thenComparing(Symptom::resource))
                 .toList()) {
             if (each.kind() == FindingKind.DATA_UNAVAILABLE) {

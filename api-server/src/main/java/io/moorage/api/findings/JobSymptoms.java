@@ -3,6 +3,7 @@ package io.moorage.api.findings;
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.protocol.DurationText;
+import io.moorage.protocol.Reason;
 import io.moorage.protocol.v1.JobList;
 import io.moorage.protocol.v1.JobStatus;
 import java.time.Duration;
@@ -10,13 +11,19 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 
-/** Reads symptoms from the mover's list of jobs. That list also tells whether the operator works, because each round calls the mover. */
+/** Reads symptoms from the mover's list of jobs. That list also tells whether the operator works, because each round calls the mover.
+ * That saves a heartbeat in Kubernetes. */
 @NullMarked
 final class JobSymptoms {
     /** Shorter failures are usual while a node restarts. */
     private static final Duration JOB_PATIENCE = Duration.ofMinutes(1);
+
+    /** Shorter waits are usual during an update or a healing. */
+    private static final Duration WAIT_PATIENCE = Duration.ofHours(1);
 
     /** Rounds are at most 30 s apart, and another operator takes over within a minute. */
     private static final Duration OPERATOR_PATIENCE = Duration.ofMinutes(2);
@@ -31,17 +38,39 @@ final class JobSymptoms {
                     + ", so nothing heals, and all conditions may be outdated"));
         }
         for (JobStatus job : jobs.getJobsList()) {
-            Instant since = Instant.ofEpochMilli(job.getFailingSinceMs());
-            if (job.getFailingSinceMs() != 0
-                    && !job.getError().isEmpty()
-                    && since.plus(JOB_PATIENCE).isBefore(now)) {
-                found.add(FindingKind.JOB_KEEPS_FAILING.of(
-                        "Job/" + job.getId(),
-                        job.getKind() + (job.getVolume().isEmpty() ? "" : " of " + job.getVolume())
-                                + " has failed since " + since.truncatedTo(ChronoUnit.SECONDS) + ": "
-                                + job.getError()));
-            }
+            judge(job, now)
+                    .map(symptom -> job.getVolume().isEmpty() ? symptom : symptom.affecting(List.of(job.getVolume())))
+                    .ifPresent(found::add);
         }
         return found;
+    }
+
+    private static Optional<Symptom> judge(JobStatus job, Instant now) {
+        String resource = "Job/" + job.getId();
+        String title = job.getKind() + (job.getVolume().isEmpty() ? "" : " of " + job.getVolume());
+        Instant since = Instant.ofEpochMilli(job.getFailingSinceMs());
+        if (job.getFailingSinceMs() != 0
+                && !job.getError().isEmpty()
+                && since.plus(JOB_PATIENCE).isBefore(now)) {
+            return Optional.of(FindingKind.JOB_KEEPS_FAILING.of(
+                    resource,
+                    title + " has failed since " + since.truncatedTo(ChronoUnit.SECONDS) + ": " + job.getError()));
+        }
+        long seconds = job.getStall().getSeconds();
+        if (seconds < JOB_PATIENCE.toSeconds()) {
+            return Optional.empty();
+        }
+        String message = title + " has not advanced for " + DurationText.roundedDown(seconds) + ": "
+                + job.getStall().getCause();
+        return Optional.of(
+                seconds < WAIT_PATIENCE.toSeconds()
+                        ? FindingKind.JOB_WAITS.of(resource, message)
+                        : FindingKind.JOB_KEEPS_FAILING.of(resource, message).because(Reason.WORK_STOPPED));
+    }
+
+    /** Whether a job only waits, and for a volume that is not among the existing ones. The data of a deleted Volume needs no upkeep. */
+    static boolean waitsForDeletedVolume(Symptom symptom, Set<String> volumes) {
+        return (symptom.kind() == FindingKind.JOB_WAITS || Reason.WORK_STOPPED.is(symptom.reason()))
+                && !volumes.containsAll(symptom.volumes());
     }
 }

@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.Condition;
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.crds.Backup;
+import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.MoorageResource;
 import io.moorage.crds.Restore;
@@ -55,7 +56,25 @@ public final class ResourceSymptoms {
                         : object.getKind() + "/" + object.getMetadata().getName(),
                 now);
         symptoms.read(object);
-        return symptoms.found;
+        List<String> volumes = volumesOf(object.getSpec());
+        return symptoms.found.stream().map(each -> each.affecting(volumes)).toList();
+    }
+
+    /** Returns the volumes for which a resource works. */
+    private static List<String> volumesOf(@Nullable Object spec) {
+        Reference volume = null;
+        if (spec instanceof ScheduledBackup.ScheduledBackupSpec schedule) {
+            return schedule.volumes().isEmpty()
+                    ? Symptom.ALL_VOLUMES
+                    : schedule.volumes().stream().map(Reference::name).toList();
+        } else if (spec instanceof Backup.BackupSpec backup && backup.source() != null) {
+            volume = backup.source().volumeRef();
+        } else if (spec instanceof Restore.RestoreSpec restore) {
+            volume = restore.volumeRef();
+        } else if (spec instanceof Snapshot.SnapshotSpec snapshot) {
+            volume = snapshot.volumeRef();
+        }
+        return volume == null ? List.of() : List.of(volume.name());
     }
 
     private void read(MoorageResource<?, ?> object) {

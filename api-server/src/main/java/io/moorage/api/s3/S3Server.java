@@ -96,7 +96,7 @@ public final class S3Server implements AutoCloseable {
                 registry,
                 policies,
                 new Websites(registry, authorization, policies, new ObjectReads(encryption)),
-                new HealthApi(plane, policies, users, List::of, List::of),
+                new HealthApi(plane, policies, List::of),
                 sts,
                 config,
                 metrics,

@@ -27,6 +27,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -98,6 +99,13 @@ public final class SystemRecords<T> {
         } catch (IOException e) {
             throw unreadable(name, e);
         }
+    }
+
+    /** Returns when a record was last written; empty if there is none. */
+    public Optional<Instant> writtenAt(String name) {
+        return volumes.system()
+                .stat(prefix + name, reading)
+                .map(entry -> Instant.ofEpochMilli(entry.getModifiedAtMs()));
     }
 
     private T parse(String name, byte[] json) {

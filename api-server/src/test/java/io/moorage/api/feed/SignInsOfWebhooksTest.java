@@ -17,7 +17,7 @@ class SignInsOfWebhooksTest {
     private static final Instant REVOKED = Instant.parse("2020-01-01T00:00:00Z");
 
     private final UsersInMemory users = new UsersInMemory();
-    private final WebhookRights rights = new WebhookRights(null, new SignIns(users, List::of), Policies.NONE);
+    private final WebhookRights rights = new WebhookRights(new SignIns(users, List::of), Policies.NONE);
     private final Webhook webhook = new Webhook(
             "https://localhost", "", "", Webhook.S3, null, Principal.ofKey(ann("FIRST", REVOKED), "FIRST"), List.of());
 

@@ -9,14 +9,23 @@ import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.ControlPlane.ManagedNode;
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.admin.control.ManagedVolume.Phase;
+import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.api.kubernetes.ResourceSymptoms;
+import io.moorage.api.security.Authorizer.Policies;
+import io.moorage.api.security.token.TokenVerifier;
+import io.moorage.api.security.token.TokenVerifier.OidcIssuer;
+import io.moorage.api.security.token.UsersInMemory;
+import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.ClusterRole;
+import io.moorage.api.users.Users.Subject;
+import io.moorage.api.users.Users.User;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.MoorageResource;
+import io.moorage.protocol.Reason;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.JobList;
@@ -31,6 +40,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** What Kubernetes, one storage node and the mover report about a cluster with one volume. It is healthy until a test changes a field. */
@@ -41,6 +51,12 @@ final class SimulatedSources implements ReportedState {
     final NodeInfo.Builder node = NodeInfo.newBuilder().setId("n.1").setName("n");
     final JobList.Builder jobs = JobList.newBuilder();
     final List<TlsIdentity> certificates = new ArrayList<>();
+    final UsersInMemory users = new UsersInMemory();
+    final List<OidcIssuer> issuers = new ArrayList<>();
+    final TokenVerifier tokens = new TokenVerifier(() -> issuers, path -> "no JSON");
+    final List<Symptom> webhooks = new ArrayList<>();
+    final List<Symptom> ofOtherServers = new ArrayList<>();
+    final List<String> policyWarnings = new ArrayList<>();
     Phase phase = Phase.READY;
     boolean nodeAnswers = true;
     boolean moverAnswers = true;
@@ -55,7 +71,12 @@ final class SimulatedSources implements ReportedState {
             this,
             () -> certificates,
             () -> Optional.of(new Growth(bytesPerDay, "")),
-            List::of,
+            new HealthSurvey.ServerSources(
+                    new IssuerSymptoms(tokens, users)::find,
+                    () -> ofOtherServers,
+                    () -> webhooks,
+                    new RuleSymptoms(
+                            users, Reflection.newProxy(Policies.class, (proxy, method, arguments) -> policyWarnings))),
             InstantSource.system());
 
     private Object answer(String method) {
@@ -111,7 +132,41 @@ final class SimulatedSources implements ReportedState {
     }
 
     List<Finding> findings(ClusterRole reader) {
-        return survey.findings(Availability.of(plane), reader);
+        return survey(reader, "").findings();
+    }
+
+    HealthSurvey.Result survey(ClusterRole reader, String resource) {
+        return survey.survey(Availability.of(plane), reader, resource);
+    }
+
+    /** Adds a user with a grant for each volume. */
+    void user(String name, List<Subject> subjects, String... volumes) {
+        List<AccessGrant> grants = Stream.of(volumes)
+                .map(volume -> new AccessGrant(volume, "", AccessGrant.Access.READ_ONLY))
+                .toList();
+        users.put(new User(name, name, false, ClusterRole.NONE, grants, subjects, Instant.EPOCH));
+    }
+
+    void issuer(String url, String problem) {
+        issuers.add(new OidcIssuer(url, "moorage", "sub", "groups", "", "", "", "", problem));
+    }
+
+    /** WebhookFindingsTest has real ones. */
+    void pausedWebhook() {
+        webhooks.add(FindingKind.WEBHOOK_STOPPED
+                .of("Webhook/a/w", "secret.txt")
+                .because(Reason.WEBHOOK_PAUSED)
+                .affecting(List.of("a")));
+    }
+
+    void stalledJob(String kind, String volume, int seconds) {
+        jobs.addJobsBuilder()
+                .setId(kind)
+                .setKind(kind)
+                .setVolume(volume)
+                .getStallBuilder()
+                .setSeconds(seconds)
+                .setCause("secret.txt");
     }
 
     String metrics() {

@@ -2,11 +2,13 @@ package io.moorage.api.findings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
 
 import io.moorage.admin.control.ManagedVolume.Phase;
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.api.users.Users.ClusterRole;
+import io.moorage.api.users.Users.Subject;
 import io.moorage.crds.Moorage;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.NodeState;
@@ -18,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
@@ -99,11 +102,18 @@ class TroubleTableTest {
                 List.of(
                         s -> reportOldCheckpoint(s, "True", "Following", "null"),
                         s -> reportOldCheckpoint(s, "True", "Sending", "1000"));
+            case ISSUER_UNUSABLE -> List.of(s -> s.issuer("https://login.invalid", "its caConfigMap is missing"));
+            case WEBHOOK_STOPPED -> List.of(SimulatedSources::pausedWebhook);
             case JOB_KEEPS_FAILING ->
-                List.of(s -> s.jobs.addJobsBuilder()
-                        .setId("ownership")
-                        .setError("confirm")
-                        .setFailingSinceMs(1));
+                List.of(
+                        s -> s.jobs.addJobsBuilder()
+                                .setId("ownership")
+                                .setError("confirm")
+                                .setFailingSinceMs(1),
+                        s -> s.stalledJob("rewrite", "a", 3600),
+                        s -> s.node.addStoppedTasks("freeing extents").addStoppedTasks("expiring leases"));
+            case RULE_DOUBTFUL -> List.of(s -> s.user("ann", List.of(), "b", "c"), s -> s.policyWarnings.add("w"));
+            case JOB_WAITS -> List.of(s -> s.stalledJob("rewrite", "a", 60));
             case MOVER_UNAVAILABLE -> List.of(s -> s.moverAnswers = false);
             case OPERATOR_SILENT ->
                 List.of(
@@ -150,7 +160,7 @@ class TroubleTableTest {
                 List<Finding> findings = sources.findings(ClusterRole.ADMIN);
                 assertThat(findings).as(kind.name()).extracting(Finding::remedy).containsExactly(kind.remedy(false));
                 if (findings.get(0).resource().equals("Volume/a")) {
-                    assertThat(sources.survey.findingsOf(sources.volume(), ClusterRole.ADMIN))
+                    assertThat(sources.survey.findingsOf(sources.volume(), ClusterRole.ADMIN, true))
                             .isEqualTo(findings);
                 }
                 alerts.expect(sources.metrics(), findings.get(0).reason(), kind.severity());
@@ -194,6 +204,9 @@ class TroubleTableTest {
         sources.condition("Volume", "EncryptionReady", "False", "Migrating");
         reportOldCheckpoint(sources, "False", "Demoted", "null");
         reportOldCheckpoint(sources, "True", "Sending", "0");
+        sources.stalledJob("coding", "a", 59);
+        sources.stalledJob("lifecycle", "deleted", 100_000);
+        sources.user("ann", List.of(new Subject(Subject.Kind.SERVICE_ACCOUNT, "shop/checkout")), "a");
         sources.node.setVerifiedMs(1).getScrubBuilder().setBad(1).setFinishedMs(1);
         assertThat(sources.findings(ClusterRole.ADMIN)).isEmpty();
     }
@@ -207,9 +220,65 @@ class TroubleTableTest {
                 .contains("FilesMissing")
                 .doesNotContain("secret.txt");
         sources.condition("Volume", "Replicating", "False", "EntriesDamaged");
-        assertThat(sources.survey.findingsOf(sources.volume(), ClusterRole.NONE).toString())
+        assertThat(sources.survey
+                        .findingsOf(sources.volume(), ClusterRole.NONE, false)
+                        .toString())
                 .contains("EntriesDamaged")
                 .doesNotContain("secret.txt");
+    }
+
+    @Test
+    void aVolumeShowsTheFindingsOfItsWorkOnlyToThoseWhoMaySeeIt() {
+        SimulatedSources sources = new SimulatedSources();
+        sources.pausedWebhook();
+        sources.stalledJob("rewrite", "a", 60);
+        sources.stalledJob("balance", "", 60);
+        sources.policyWarnings.add("secret.txt");
+        for (String volume : List.of("a", "other")) {
+            sources.resource("ScheduledBackup", """
+                    metadata: {name: of-%s}
+                    spec: {volumes: [{name: %s}]}
+                    status: {maintenanceFailure: secret.txt}""".formatted(volume, volume));
+        }
+        BiFunction<ClusterRole, Boolean, List<String>> shown =
+                (role, manages) -> sources.survey.findingsOf(sources.volume(), role, manages).stream()
+                        .map(each -> each.resource() + (each.message().contains("secret.txt") ? " in full" : ""))
+                        .toList();
+        await().untilAsserted(() -> assertThat(shown.apply(ClusterRole.ADMIN, true))
+                .containsExactlyInAnyOrder(
+                        "Webhook/a/w in full",
+                        "Job/rewrite in full",
+                        "Volume/a in full",
+                        "ScheduledBackup/of-a in full"));
+        assertThat(shown.apply(ClusterRole.VIEWER, false))
+                .containsExactlyInAnyOrder("Webhook/a/w", "Job/rewrite in full", "Volume/a", "ScheduledBackup/of-a");
+        assertThat(shown.apply(ClusterRole.NONE, true)).containsExactly("Webhook/a/w in full");
+        assertThat(shown.apply(ClusterRole.NONE, false)).isEmpty();
+    }
+
+    @Test
+    void eachDoubtOfTheStatusIsInAFindingThatOnlyAdministratorsCanRead() {
+        SimulatedSources sources = new SimulatedSources();
+        sources.pausedWebhook();
+        sources.issuer("https://login.invalid/staff", "secret.txt is missing");
+        sources.user("ann", List.of(), "secret.txt", "secret.txt.2");
+        sources.policyWarnings.add("secret.txt");
+        HealthSurvey.Result result = sources.survey(ClusterRole.ADMIN, "");
+        assertThat(result.doubts())
+                .hasSize(5)
+                .allMatch(doubt -> result.findings().stream()
+                        .anyMatch(each -> each.message().contains(doubt)));
+        assertThat(sources.findings(ClusterRole.VIEWER)).hasSameSizeAs(result.findings());
+        assertThat(sources.survey(ClusterRole.VIEWER, "") + sources.metrics()).doesNotContain("secret.txt", "staff");
+    }
+
+    @Test
+    void theBoundOfTheListHidesNoFindingFromThePageOfItsResource() {
+        SimulatedSources sources = new SimulatedSources();
+        IntStream.range(10, 99).forEach(i -> sources.user("u" + i, List.of(), "absent"));
+        assertThat(sources.survey(ClusterRole.ADMIN, "StorageUser/u98").findings())
+                .extracting(Finding::resource)
+                .containsExactly("StorageUser/u98");
     }
 
     @Test

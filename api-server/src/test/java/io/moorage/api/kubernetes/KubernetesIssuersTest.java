@@ -85,7 +85,7 @@ class KubernetesIssuersTest {
             assertThatThrownBy(() -> verifier.verify(token))
                     .isInstanceOf(InvalidTokenException.class)
                     .hasMessageContaining("caConfigMap 'missing'");
-            assertThat(verifier.problems()).singleElement().asString().contains(url, "caConfigMap 'missing'");
+            assertThat(verifier.probe(verifier.issuers().get(0))).contains(url, "caConfigMap 'missing'");
             assertThat(new CodeFlow(verifier).issuersForPeople()).isEmpty();
 
             client.resource(new ConfigMapBuilder()
@@ -97,10 +97,7 @@ class KubernetesIssuersTest {
                             .build())
                     .create();
             cluster = cluster(List.of(new OidcIssuer(url, "moorage-client", null, null, null, "path", null, null)));
-            assertThat(verifier.problems())
-                    .singleElement()
-                    .asString()
-                    .contains("caConfigMap 'path'", "no PEM certificate");
+            assertThat(verifier.probe(verifier.issuers().get(0))).contains("caConfigMap 'path'", "no PEM certificate");
         }
     }
 

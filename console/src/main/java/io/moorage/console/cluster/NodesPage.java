@@ -7,6 +7,7 @@ import io.moorage.console.web.ShellLine;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.sdk.model.ClusterState;
+import io.moorage.sdk.model.Finding;
 import io.moorage.sdk.model.GroupInfo;
 import io.moorage.sdk.model.NodeStatus;
 import java.io.IOException;
@@ -15,13 +16,9 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.NullMarked;
 
-/** The storage nodes, and the replicas of each group on them. */
+/** The storage nodes, and the replicas of each group on them. Troubles of several nodes are findings of the StorageCluster. */
 @NullMarked
-public record NodesPage(List<NodeStatus> nodes, List<GroupInfo> groups, boolean isOneProcess) {
-    public NodesPage(List<NodeStatus> nodes, List<GroupInfo> groups) {
-        this(nodes, groups, false);
-    }
-
+public record NodesPage(List<NodeStatus> nodes, List<GroupInfo> groups, boolean isOneProcess, List<Finding> findings) {
     /** Returns the replicas of a group that are on a node. There are two while one replaces the other. */
     public static List<GroupInfo.Member> on(GroupInfo group, NodeStatus node) {
         return group.members().stream()
@@ -44,8 +41,12 @@ public record NodesPage(List<NodeStatus> nodes, List<GroupInfo> groups, boolean 
                 .toList();
         boolean isOneProcess =
                 visit.api().get("/storage/cluster", ClusterState.class).oneProcess();
+        List<Finding> findings = OverviewPage.findingsOf(visit, "").stream()
+                .filter(each -> each.resource().matches("Storage(Node|Cluster)/.*"))
+                .toList();
         visit.render(
-                "nodes", new NodesPage(visit.api().items("/storage/nodes", NodeStatus.class), groups, isOneProcess));
+                "nodes",
+                new NodesPage(visit.api().items("/storage/nodes", NodeStatus.class), groups, isOneProcess, findings));
     }
 
     public static Outcome add(Visit visit) throws IOException {

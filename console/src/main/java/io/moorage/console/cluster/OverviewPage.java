@@ -3,6 +3,7 @@ package io.moorage.console.cluster;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.console.web.ApiCalls;
+import io.moorage.console.web.Href;
 import io.moorage.console.web.Visit;
 import io.moorage.protocol.Reasons;
 import io.moorage.sdk.model.ClusterState;
@@ -61,6 +62,13 @@ public record OverviewPage(
                         jobs,
                         jobsProblem,
                         cluster.oneProcess() ? LastBackup.of(api, health.volumes()) : null));
+    }
+
+    /** Returns the findings of a resource, or with "" those of all, for other pages. */
+    static List<Finding> findingsOf(Visit visit, String resource) throws IOException {
+        return Objects.requireNonNull(visit.api()
+                .get(Href.to("/storage/health", "resource", resource), HealthReport.class)
+                .findings());
     }
 
     public List<Finding> findings() {

@@ -19,6 +19,7 @@ import io.moorage.crds.Moorage;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.Reasons;
 import io.moorage.sdk.model.ClusterState;
+import io.moorage.sdk.model.Finding;
 import io.moorage.sdk.model.RequestRates;
 import io.moorage.sdk.model.UserInfo;
 import io.moorage.sdk.model.VolumeInfo;
@@ -45,7 +46,8 @@ public final class UsersPage {
             String verdictProblem) {}
 
     /** One user. The warning is "" unless its deletion may let a person sign in again. */
-    public record UserForm(UserInfo user, boolean isManaged, List<String> volumes, String deletionWarning) {}
+    public record UserForm(
+            UserInfo user, boolean isManaged, List<String> volumes, String deletionWarning, List<Finding> findings) {}
 
     private UsersPage() {}
 
@@ -77,7 +79,8 @@ public final class UsersPage {
         List<UserInfo> users = visit.api().items(PATH, UserInfo.class);
         UserInfo user = find(visit, users);
         String warning = user.findDeletionWarning(users).orElse("");
-        visit.render("user", new UserForm(user, cluster(visit).managesUsers(), volumeNames(visit), warning));
+        List<Finding> findings = OverviewPage.findingsOf(visit, "StorageUser/" + user.name());
+        visit.render("user", new UserForm(user, cluster(visit).managesUsers(), volumeNames(visit), warning, findings));
     }
 
     public static Outcome create(Visit visit) throws IOException {

@@ -47,12 +47,17 @@ public interface Job extends AutoCloseable {
      *
      * @param pause until the next step
      * @param waitsFor only in the state WAITING
+     * @param isStalled whether the wait becomes a finding if it lasts
      */
-    record Next(JobState state, Duration pause, String waitsFor) {
+    record Next(JobState state, Duration pause, String waitsFor, boolean isStalled) {
         /** The next step follows when the job has its turn again. */
         public static final Next MORE = new Next(JobState.JOB_STATE_RUNNING, Duration.ZERO, "");
 
         public static final Next DONE = new Next(JobState.JOB_STATE_DONE, Duration.ZERO, "");
+
+        public Next(JobState state, Duration pause, String waitsFor) {
+            this(state, pause, waitsFor, state == JobState.JOB_STATE_WAITING);
+        }
 
         /** There is no work now. */
         public static Next idle(Duration pause) {
@@ -62,6 +67,11 @@ public interface Job extends AutoCloseable {
         /** There is work that cannot be done now. The cause is a clause for people, such as "its group lacks a replica" */
         public static Next waiting(String cause, Duration pause) {
             return new Next(JobState.JOB_STATE_WAITING, pause, cause);
+        }
+
+        /** Like {@link #waiting}, for a wait that is a part of the work, or that a condition of the resource judges. */
+        public static Next waitingAsPlanned(String cause, Duration pause) {
+            return new Next(JobState.JOB_STATE_WAITING, pause, cause, false);
         }
     }
 }

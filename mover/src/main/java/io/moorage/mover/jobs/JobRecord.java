@@ -27,6 +27,7 @@ final class JobRecord {
     final Job job;
     final ByteBudget.Share pace;
     private final long startedMs;
+    private final StallWatch stalls;
     private final Deque<Sample> samples = new ArrayDeque<>();
 
     /** The result of the last step; QUEUED before the first one. */
@@ -54,6 +55,7 @@ final class JobRecord {
         this.job = job;
         this.pace = pace;
         this.startedMs = nowMs;
+        this.stalls = new StallWatch(job.kind());
         this.dueNanos = nowNanos;
         samples.add(new Sample(nowNanos, 0, 0));
     }
@@ -66,7 +68,8 @@ final class JobRecord {
         return failure.getFailures();
     }
 
-    void begin() {
+    void begin(long nowNanos) {
+        stalls.beginStep(nowNanos);
         isStepping = true;
         hasTurn = true;
         if (next.state() == JobState.JOB_STATE_QUEUED) {
@@ -76,6 +79,7 @@ final class JobRecord {
 
     void succeed(Next result, long nowNanos) {
         long doneBytes = describe().getDoneBytes();
+        stalls.count(doneBytes + pace.takenBytes(), nowNanos);
         if (!result.equals(Next.MORE) || doneBytes > failedAtBytes) {
             failure = JobStatus.newBuilder();
             failedAtBytes = 0;
@@ -104,6 +108,7 @@ final class JobRecord {
 
     private void schedule(Next result, long nowNanos) {
         next = result;
+        stalls.endStep(result, nowNanos);
         hasTurn = job.kind().keepsTurn() && result.equals(Next.MORE);
         dueNanos = nowNanos + (isWoken ? 0 : result.pause().toNanos());
         isWoken = false;
@@ -123,6 +128,8 @@ final class JobRecord {
                 .setStartedMs(startedMs);
         status.setMovedBytes(status.getMovedBytes() + pace.takenBytes());
         addRates(status, nowNanos);
+        stalls.count(status.getDoneBytes() + pace.takenBytes(), nowNanos);
+        stalls.stall(nowNanos).ifPresent(status::setStall);
         if (hasEnded()) {
             return status.setState(next.state())
                     .clearBytesPerSecond()

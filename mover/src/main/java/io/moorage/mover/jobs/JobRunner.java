@@ -162,7 +162,7 @@ public final class JobRunner implements AutoCloseable {
         for (JobRecord record : due) {
             if (record.hasTurn
                     || turns.add(record.job.lane(), 1) < record.job.kind().atOnce()) {
-                record.begin();
+                record.begin(now);
                 threads.execute(() -> step(record));
             }
         }

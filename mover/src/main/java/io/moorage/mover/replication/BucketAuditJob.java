@@ -44,7 +44,7 @@ final class BucketAuditJob implements Job {
     @Override
     public Next step(Pace pace) throws IOException {
         if (comparison.awaitsRound()) {
-            return Next.waiting("the next round of replication has to mend and record its findings", INTERVAL);
+            return Next.waitingAsPlanned("the next round of replication has to mend and record its findings", INTERVAL);
         }
         if (!comparison.isDue(cluster.clock().instant())) {
             close();

@@ -106,7 +106,7 @@ public final class ReplicationJob implements Job {
         Optional<String> doubt = cluster.ownership().whyNotReplicate();
         if (doubt.isPresent()) {
             problem = problem(Reason.MAY_BE_COPY, "nothing is sent: " + doubt.get());
-            return Next.waiting(doubt.get(), BUCKET_INTERVAL);
+            return Next.waitingAsPlanned(doubt.get(), BUCKET_INTERVAL);
         }
         boolean isMending = sender.comparison().awaitsRound();
         SendResult result;
@@ -130,7 +130,7 @@ public final class ReplicationJob implements Job {
         }
         roundBytes.set(0);
         Duration pause = site.getBucket() ? BUCKET_INTERVAL.dividedBy(isMending ? 3 : 1) : INTERVAL;
-        return obstacle == null ? Next.idle(pause) : Next.waiting(obstacle.getMessage(), pause);
+        return obstacle == null ? Next.idle(pause) : Next.waitingAsPlanned(obstacle.getMessage(), pause);
     }
 
     private SendResult send(Pace pace) throws IOException, InterruptedException {

@@ -118,7 +118,7 @@ public final class MigrationWork implements SurveyJob.Finder {
                         upkeep.isEmpty() ? AssignedCluster.NO_FRESH_UPKEEP : "storage nodes are being restarted", POLL);
             }
             new VolumeMigration(cluster.client(), groups.snapshot(), group.orElseThrow()).purgeNext(emigrant.get());
-            return Next.waiting("one replica at a time rewrites its files, while all are healthy", POLL);
+            return Next.waitingAsPlanned("one replica at a time rewrites its files, while all are healthy", POLL);
         }
     }
 }

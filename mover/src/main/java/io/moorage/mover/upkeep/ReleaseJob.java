@@ -100,7 +100,7 @@ final class ReleaseJob extends UpkeepJob {
         return switch (result) {
             case MORE -> Next.MORE;
             case EMPTY -> Next.DONE;
-            case IN_GRACE -> Next.waiting("running reads get 10 minutes to end", SurveyJob.INTERVAL);
+            case IN_GRACE -> Next.waitingAsPlanned("running reads get 10 minutes to end", SurveyJob.INTERVAL);
             case UNREACHABLE -> Next.waiting("group " + GroupId.of(place) + " has no leader", SurveyJob.INTERVAL);
         };
     }

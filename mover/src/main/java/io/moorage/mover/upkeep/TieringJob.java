@@ -69,6 +69,9 @@ final class TieringJob extends UpkeepJob {
     private Instant nextPlan = Instant.MIN;
     private @Nullable Plan plan;
 
+    /** Why the last plan has left extents where they are, if no store has a problem that says so; else "". */
+    private String skipped = "";
+
     /** The last extent that this cycle has examined; null at its beginning. */
     private @Nullable Extent cursor;
 
@@ -130,12 +133,16 @@ final class TieringJob extends UpkeepJob {
             throw JobFailure.retryAfter(
                     problems.values().iterator().next(), JobErrorKind.JOB_ERROR_KIND_UNSPECIFIED, SurveyJob.INTERVAL);
         }
-        return now.isBefore(nextPlan) ? Next.idle(SurveyJob.INTERVAL) : Next.MORE;
+        if (!now.isBefore(nextPlan)) {
+            return Next.MORE;
+        }
+        return skipped.isEmpty() ? Next.idle(SurveyJob.INTERVAL) : Next.waiting(skipped, SurveyJob.INTERVAL);
     }
 
     private void makePlan(Volume volume, TierPolicy policy, Instant start) {
         plan = null;
         lastPolicy = policy;
+        skipped = "";
         PlanTiersRequest.Builder request = PlanTiersRequest.newBuilder()
                 .setGroupId(home.toBytes())
                 .setVolumeId(volumeId)
@@ -168,8 +175,11 @@ final class TieringJob extends UpkeepJob {
         ByteString store = from.isOnNodes() ? policy.getAllowedStores(0) : from.id();
         // The original would delete the objects of a copy as orphans.
         present.mayOffload = present.mayOffload && cluster.ownership().doubt().isEmpty();
-        if (cluster.batchBytes() == 0
-                || (from.isOnNodes() ? !present.mayOffload || !cold.isUsable(store) : !present.mayRecall)) {
+        if (cluster.batchBytes() == 0) {
+            skipped = AssignedCluster.NO_BUDGET;
+            return;
+        }
+        if (from.isOnNodes() ? !present.mayOffload || !cold.isUsable(store) : !present.mayRecall) {
             return;
         }
         Relocation relocation = new Relocation(cluster.client(), snapshot, home, volume, pace);
@@ -194,7 +204,8 @@ final class TieringJob extends UpkeepJob {
                 present.mayRecall = false;
                 noteFailure(volume, store, e);
             } else {
-                // No fault of the store. The conditions of the groups report what lasts.
+                // No fault of the store.
+                skipped = Reasons.of(e);
                 LOG.warn(
                         "Volume {}: an extent changes its tier later: {}",
                         volume.getSpec().getName(),

@@ -95,6 +95,42 @@ class JobRunnerTest {
     }
 
     @Test
+    void aJobOfAnyKindIsStalledWhileItWaitsOrHangs() {
+        Next waiting = Next.waiting("no room", Duration.ofSeconds(10));
+        for (JobKind kind : JobKind.values()) {
+            Scripted job = add("j", kind, (self, pace) -> waiting);
+            for (int minute = 0; minute <= 20; minute++) {
+                // A pass that moves nothing is no progress.
+                Next next = minute % 2 == 0 ? waiting : Next.MORE;
+                job.step = (self, pace) -> next;
+                after(60_000);
+            }
+            assertThat(status("j").getStall().getSeconds()).as(kind.label()).isEqualTo(1200);
+            assertThat(status("j").getStall().getCause()).isEqualTo("no room");
+            job.done++;
+            assertThat(status("j").hasStall()).as("bytes have moved").isFalse();
+
+            for (Next end : List.of(Next.idle(Duration.ZERO), Next.waitingAsPlanned("grace", Duration.ZERO))) {
+                job.step = (self, pace) -> waiting;
+                after(60_000);
+                job.step = (self, pace) -> end;
+                after(60_000);
+                assertThat(status("j").hasStall()).as(end.toString()).isFalse();
+            }
+
+            runner.dispatch();
+            now = now.plus(Duration.ofMinutes(59));
+            assertThat(status("j").hasStall()).isFalse();
+            now = now.plus(Duration.ofDays(1));
+            assertThat(status("j").getStall().getCause()).contains("neither ends nor moves");
+            after(1);
+            assertThat(status("j").hasStall()).isFalse();
+            runner.cancel("j");
+            after(1);
+        }
+    }
+
+    @Test
     void restoreAndMaintenanceStartBesideAnyNumberOfBackups() {
         Scripted first = add("b1", JobKind.BACKUP, (job, pace) -> Next.MORE);
         add("b2", JobKind.BACKUP, (job, pace) -> Next.MORE);

@@ -83,7 +83,7 @@ record ClusterFormat(int allowed, Optional<String> waitsFor) {
             try {
                 admin.allowFormat(node.address(), allowed);
             } catch (MoorageException e) {
-                events.warning(
+                events.stopped(
                         cluster,
                         Reason.FORMAT_NOT_ALLOWED,
                         "cannot allow store format " + allowed + " on storage node " + info.getName()

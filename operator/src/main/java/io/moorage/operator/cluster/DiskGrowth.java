@@ -39,7 +39,7 @@ final class DiskGrowth {
     private DiskGrowth() {}
 
     /**
-     * Enlarges the claims if needed. A failure is reported only as an event, because a problem in the status would also stop the
+     * Enlarges the claims if needed. A failure is no problem of the round, because that would also stop the
      * {@link NodeAutoscaler}.
      *
      * @param allClaims of the cluster, including those of removed nodes
@@ -68,7 +68,7 @@ final class DiskGrowth {
                 return true;
             }
         } catch (UnappliableException | KubernetesClientException e) {
-            events.warning(cluster, Reason.DISKS_CANNOT_GROW, Reasons.of(e));
+            events.stopped(cluster, Reason.DISKS_CANNOT_GROW, Reasons.of(e));
             return false;
         }
         List<PersistentVolumeClaim> growing =
@@ -76,7 +76,7 @@ final class DiskGrowth {
         for (PersistentVolumeClaim claim : growing) {
             if (isStuck(claim, now)) {
                 String name = claim.getMetadata().getName();
-                events.warning(
+                events.stopped(
                         cluster,
                         Reason.DISKS_CANNOT_GROW,
                         "PersistentVolumeClaim " + name + " has not grown to " + StatefulSetUpdate.size(claim)

@@ -76,7 +76,7 @@ final class ScrubSchedule {
                     admin.startScrub(node.address(), due);
                     started.add(name);
                 } catch (MoorageException e) {
-                    events.warning(
+                    events.stopped(
                             cluster,
                             Reason.SCRUB_NOT_STARTED,
                             "cannot start the scrub of storage node " + name + "; the operator will retry: "

@@ -62,6 +62,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -271,6 +272,8 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
                 informers.get(cluster, Service.class),
                 paused);
         return StorageClusterStatusBuilder.builder(status)
+                .furtherProblems(Stream.concat(status.furtherProblems().stream(), events.stoppedWork(cluster).stream())
+                        .toList())
                 .coldStores(coldTier.status(cluster, mover.coldSurvey(cluster)))
                 .healing(mover.healing(cluster).orElse(null))
                 .moverAddress(moverAddress)

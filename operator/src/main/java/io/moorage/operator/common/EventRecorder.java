@@ -5,6 +5,9 @@ import io.fabric8.kubernetes.api.model.EventBuilder;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageClusterStatus.FurtherProblem;
+import io.moorage.crds.Volume;
 import io.moorage.protocol.Reason;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.UrlSecrets;
@@ -15,6 +18,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.slf4j.Logger;
@@ -33,6 +37,7 @@ public final class EventRecorder {
 
     private final KubernetesClient client;
     private final InstantSource clock;
+    private final StoppedWork stopped = new StoppedWork();
     /** When each event was last written, for the latest {@link #MAX_REMEMBERED} events. Guarded by itself. */
     private final Map<String, Instant> lastWritten = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1;
@@ -56,6 +61,39 @@ public final class EventRecorder {
     /** Records a problem that a user should look at. */
     public void warning(HasMetadata about, Reason reason, String message) {
         record(about, "Warning", reason, message);
+    }
+
+    /** Records a warning about a step that each round tries again, and that no condition shows. See {@link StoppedWork}. */
+    public void stopped(StorageCluster cluster, Reason reason, String message) {
+        warning(cluster, reason, message);
+        remember(cluster, cluster.getMetadata().getName(), reason, message);
+    }
+
+    /** Like {@link #stopped(StorageCluster, Reason, String)}, for a step of a volume. */
+    public void stopped(Volume volume, Reason reason, String message) {
+        warning(volume, reason, message);
+        remember(
+                volume,
+                volume.getSpec().clusterRef().name(),
+                reason,
+                "Volume " + volume.getMetadata().getName() + ": " + message);
+    }
+
+    private void remember(HasMetadata about, String cluster, Reason reason, String message) {
+        stopped.fail(
+                about.getMetadata().getNamespace() + "/" + cluster,
+                reason,
+                about.getMetadata().getName(),
+                truncate(Reasons.withoutClasses(message), MAX_MESSAGE),
+                clock.instant());
+    }
+
+    /** Returns the steps for a cluster and its volumes that keep failing. */
+    public List<FurtherProblem> stoppedWork(StorageCluster cluster) {
+        return stopped.problems(
+                cluster.getMetadata().getNamespace() + "/"
+                        + cluster.getMetadata().getName(),
+                clock.instant());
     }
 
     /** Cuts a text off, but not within a character. */

@@ -263,7 +263,7 @@ final class KeyRound {
                                 isEmpty ? 0 : group.description().getLastLogIndex());
             }
         } catch (MoorageException e) {
-            volumes.forEach(volume -> events.warning(volume, Reason.REWRITE_FAILED, e.getMessage()));
+            volumes.forEach(volume -> events.stopped(volume, Reason.REWRITE_FAILED, e.getMessage()));
             throw e;
         }
         return !outdated.isEmpty();

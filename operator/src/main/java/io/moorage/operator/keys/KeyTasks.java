@@ -278,7 +278,7 @@ public final class KeyTasks {
                 return;
             }
         } catch (IOException e) {
-            events.warning(
+            events.stopped(
                     cluster,
                     Reason.CANNOT_DELETE_DATA,
                     "locked group " + home.id() + " stays until its cold objects can be deleted: " + Reasons.of(e));

@@ -88,7 +88,7 @@ final class ClaimBinding {
     private void report(Volume volume, KubernetesClientException failure) {
         if (failure.getCode() != HttpURLConnection.HTTP_CONFLICT
                 && failure.getCode() != HttpURLConnection.HTTP_NOT_FOUND) {
-            events.warning(
+            events.stopped(
                     volume, Reason.CLAIM_NOT_FOLLOWED, "cannot follow its PersistentVolume: " + Reasons.of(failure));
         }
     }

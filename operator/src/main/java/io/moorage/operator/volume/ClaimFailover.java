@@ -82,7 +82,7 @@ final class ClaimFailover {
                 }
             }
         } catch (MoorageException | KubernetesClientException e) {
-            events.warning(
+            events.stopped(
                     resource,
                     Reason.LEASE_NOT_ENDED,
                     "cannot end the exclusive mounts of machines that are out of service, so their leases must run out: "

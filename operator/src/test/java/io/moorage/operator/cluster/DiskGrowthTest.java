@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;
+import io.moorage.crds.StorageClusterStatus.FurtherProblem;
 import io.moorage.crds.StorageSpecBuilder;
 import io.moorage.operator.cluster.resources.StatefulSetUpdate;
 import io.moorage.operator.common.EventRecorder;
@@ -16,7 +17,6 @@ import io.moorage.operator.common.Names;
 import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.protocol.v1.NodeInfo;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +26,8 @@ import org.junit.jupiter.api.Test;
 class DiskGrowthTest {
     private final TestKubernetes kubernetes = new TestKubernetes();
     private final KubernetesClient client = kubernetes.client();
-    private final EventRecorder events = new EventRecorder(client, InstantSource.system());
+    private Instant now = Instant.now();
+    private final EventRecorder events = new EventRecorder(client, () -> this.now);
     private final StorageCluster cluster = kubernetes.create(SnapshotBuilder.cluster(StorageClusterSpecBuilder.builder()
             .nodes(2)
             .storage(StorageSpecBuilder.builder().maxSize(new Quantity("20Gi")).build())
@@ -79,6 +80,22 @@ class DiskGrowthTest {
         assertThat(step(10, 8)).isFalse();
         assertThat(sizes()).containsExactly("10Gi");
         assertThat(kubernetes.events(cluster.getMetadata().getName())).containsExactly("DisksCannotGrow");
+    }
+
+    @Test
+    void aFailureThatLastsIsAProblemOfTheClusterUntilItEnds() {
+        createClaims(false, "10Gi");
+        for (int round = 0; round < 3; round++) {
+            assertThat(events.stoppedWork(cluster)).isEmpty();
+            now = now.plusSeconds(30);
+            step(10, 8);
+        }
+        assertThat(events.stoppedWork(cluster))
+                .extracting(FurtherProblem::reason)
+                .containsExactly("DisksCannotGrow");
+        now = now.plusSeconds(91);
+        step(10, 1);
+        assertThat(events.stoppedWork(cluster)).isEmpty();
     }
 
     private boolean step(long capacityGiB, long usedGiB) {

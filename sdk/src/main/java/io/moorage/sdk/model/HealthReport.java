@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param status Ready, Degraded or Unavailable. It judges only nodes and replicas, so a Ready cluster can have findings
  * @param publicVolumes what opens each of them to everybody
- * @param ruleWarnings grants and rules that match nothing; only for administrators
+ * @param ruleWarnings doubtful rules, unusable issuers and paused webhooks, which are findings too; only for administrators
  * @param freeing how much deleted data is still on the disks; "" if there is next to none
  * @param checks the progress of each running {@code fsck}
  * @param kubernetesUnreachable whether the API server that answers lacks its connection to the Kubernetes API

@@ -56,10 +56,12 @@ import io.moorage.protocol.v1.TransferLeadershipRequest;
 import io.moorage.protocol.v1.TransferLeadershipResponse;
 import io.moorage.protocol.v1.UnwrappedRing;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /** Status of the node, and administration of its groups. For the operator, the command line and other nodes. */
 public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
@@ -70,6 +72,7 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
     private final RaftHost raft;
     private final DiskSpace space;
     private final Scrubber scrubber;
+    private final Supplier<List<String>> stoppedTasks;
     private final long startedAtMs;
     private final Executor executor;
     private volatile boolean stopping;
@@ -81,6 +84,7 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
             RaftHost raft,
             DiskSpace space,
             Scrubber scrubber,
+            Supplier<List<String>> stoppedTasks,
             long startedAtMs,
             Executor executor) {
         this.config = config;
@@ -88,6 +92,7 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
         this.raft = raft;
         this.space = space;
         this.scrubber = scrubber;
+        this.stoppedTasks = stoppedTasks;
         this.startedAtMs = startedAtMs;
         this.executor = executor;
     }
@@ -126,6 +131,7 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
                 .setMaxReplicas(RatisSettings.maxReplicas())
                 .setDiskId(space.diskId(network.host()))
                 .setStartedAtMs(startedAtMs)
+                .addAllStoppedTasks(stoppedTasks.get())
                 .setZone(config.node().zone())
                 .setMachine(config.node().machine())
                 .setState(

@@ -73,6 +73,7 @@ final class TroubledServer implements AutoCloseable {
                 .build();
         process = new ServeProcess(directory).withKey(TestUsers.ADMIN.id(), TestUsers.ADMIN.secret());
         process.environment.put("JAVA_TOOL_OPTIONS", "-Dmoorage.test.speedUp=5");
+        process.environment.put("MOORAGE_WEBHOOKS_ALLOW", "127.0.0.1/32");
         process.environment.put("MOORAGE_BUCKETS", volumes);
         start();
     }

@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.sdk.model.Finding;
 import io.moorage.testkit.FiringAlerts;
+import io.moorage.testkit.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -162,6 +163,8 @@ class TroublesIT {
                         trouble.reason(),
                         trouble.kind().severity());
             }
+            assertThat(server.get("/console/nodes")).contains(CLUSTER + ", CertificateExpires");
+            assertThat(server.get("/console/volume?volume=bytes")).contains("Volume/bytes, VolumeFull");
             assertThat(server.get("/storage/metrics"))
                     .contains(
                             "moorage_volume_used_bytes{volume=\"bytes\"} 1048576",
@@ -184,6 +187,56 @@ class TroublesIT {
                     .doesNotContain(table.stream().map(Trouble::reason).toList()));
         }
         alerts.verify(directory);
+    }
+
+    /** No condition shows these troubles. */
+    @Test
+    void everyPlaceShowsWhatHasStoppedUntilItContinues() throws Exception {
+        try (TroubledServer server = new TroubledServer(directory, "plain")) {
+            awaitFindings(server, List.of());
+            String nobody = "127.0.0.1:" + FreePorts.one();
+            String webhook = "{\"url\":\"http://" + nobody + "/token-of-the-url\",\"secret\":\"sixteen characters\"}";
+            assertThat(server.send("PUT", "/changes/plain/webhooks/app", webhook)
+                            .statusCode())
+                    .isEqualTo(201);
+            assertThat(server.put("plain", "a", 1 << 20)).isEqualTo(201);
+            server.patch(
+                    CLUSTER,
+                    "{'spec':{'rebalancing':{'bytesPerSecond':'0'},'api':{'oidc':[{'audience':'moorage','issuer':'https://"
+                            + nobody + "'}]}}}");
+            server.create("StorageUser/ann", "clusterRef: {name: local}, grants: [{volume: later, access: ReadOnly}]");
+            awaitFinding(FindingKind.ISSUER_UNUSABLE, "Issuer/" + nobody, "IssuerUnusable", "", server);
+            server.process.moorage(0, "volume", "set", "plain", "--compression=zstd");
+            awaitFinding(FindingKind.RULE_DOUBTFUL, "StorageUser/ann", "RuleDoubtful", "user?user=ann", server);
+            awaitFinding(
+                    FindingKind.WEBHOOK_STOPPED,
+                    "Webhook/plain/app",
+                    "WebhookFailing",
+                    "settings?volume=plain",
+                    server);
+            eventually(() ->
+                    assertThat(server.findings()).extracting(Finding::reason).contains("JobWaits"));
+            String job = server.findings().stream()
+                    .map(Finding::resource)
+                    .filter(resource -> resource.startsWith("Job/rewrite/plain"))
+                    .findFirst()
+                    .orElseThrow();
+            awaitFinding(FindingKind.JOB_WAITS, job, "JobWaits", "volume?volume=plain", server);
+            assertThat(server.process.moorage(0, "status")).doesNotContain("Check user", "token-of-the-url");
+
+            server.send("DELETE", "/changes/plain/webhooks/app", "");
+            server.patch(CLUSTER, "{'spec':{'rebalancing':{'bytesPerSecond':'50Mi'},'api':{'oidc':null}}}");
+            server.process.moorage(0, "volume", "create", "later");
+            awaitFindings(server, List.of());
+        }
+    }
+
+    private static void awaitFinding(
+            FindingKind kind, String resource, String reason, String page, TroubledServer server) {
+        eventually(() -> {
+            server.assertShows(kind, resource, reason);
+            assertThat(server.get("/console/" + page)).contains(resource + ", " + reason);
+        });
     }
 
     private static void awaitFindings(TroubledServer server, List<Trouble> troubles) {

@@ -4,6 +4,8 @@ import io.moorage.api.s3.bucket.FormerBuckets.FormerBucket;
 import io.moorage.api.volumes.VolumeSettings;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.TaskHealth;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -35,6 +37,11 @@ public final class BucketUpgrade implements AutoCloseable {
     /** Problems that are in the log already. Used by the timer's thread. */
     private final Set<String> logged = new HashSet<>();
 
+    private final TaskHealth health =
+            new TaskHealth("making volumes of the buckets of an earlier release", System::nanoTime);
+    /** The last failure of the present run, or "". Used by the timer's thread. */
+    private String failure = "";
+
     public BucketUpgrade(FormerBuckets former, VolumeSettings volumes) {
         this.former = former;
         this.volumes = volumes;
@@ -44,7 +51,13 @@ public final class BucketUpgrade implements AutoCloseable {
         timer.execute(this::run);
     }
 
+    public TaskHealth health() {
+        return health;
+    }
+
     private void run() {
+        health.begin();
+        failure = "";
         boolean isDone = false;
         try {
             List<FormerBucket> buckets = former.all();
@@ -52,8 +65,14 @@ public final class BucketUpgrade implements AutoCloseable {
             isDone = buckets.isEmpty();
         } catch (MoorageException e) {
             LOG.debug("cannot list the buckets of an earlier release yet: {}", e.getMessage());
+            failure = Reasons.of(e);
         } catch (RuntimeException e) {
             logOnce("cannot read the buckets of an earlier release; retrying", e);
+        }
+        if (failure.isEmpty()) {
+            health.succeed();
+        } else {
+            health.fail(failure);
         }
         try {
             timer.schedule(this::run, isDone ? IDLE_SECONDS : BUSY_SECONDS, TimeUnit.SECONDS);
@@ -74,6 +93,7 @@ public final class BucketUpgrade implements AutoCloseable {
     }
 
     private void logOnce(String message, RuntimeException e) {
+        failure = message + ": " + Reasons.of(e);
         if (logged.add(message)) {
             LOG.warn("{}: {}", message, e.toString());
         }

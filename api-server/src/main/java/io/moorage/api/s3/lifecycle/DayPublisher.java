@@ -4,6 +4,7 @@ import io.moorage.admin.lifecycle.LifecycleDay;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.TaskHealth;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Executors;
@@ -20,6 +21,7 @@ public final class DayPublisher implements AutoCloseable {
 
     private final VolumeAccess volumes;
     private final Duration day;
+    private final TaskHealth health = new TaskHealth("recording s3.day-seconds for the mover", System::nanoTime);
     private final ScheduledExecutorService timer =
             Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("lifecycle-day"));
 
@@ -35,10 +37,17 @@ public final class DayPublisher implements AutoCloseable {
         }
     }
 
+    public TaskHealth health() {
+        return health;
+    }
+
     private void publish() {
+        health.begin();
         try {
             LifecycleDay.write(volumes.system(), day);
+            health.succeed();
         } catch (IOException | RuntimeException e) {
+            health.fail(Reasons.of(e));
             LOG.debug("cannot record s3.day-seconds for the mover; retrying: {}", Reasons.of(e));
         }
     }

@@ -196,7 +196,8 @@ public final class CodeFlow {
                             code,
                             "code_verifier",
                             attempt.verifier()),
-                    clientSecret(issuer));
+                    clientSecret(issuer),
+                    tokens.redemptions());
             JWTClaimsSet claims = tokens.verify(issuer, SignedJWT.parse(issued.idToken()));
             if (!attempt.nonce().equals(claims.getClaim("nonce"))) {
                 throw InvalidTokenException.invalid("the ID token belongs to another sign-in; sign in again");

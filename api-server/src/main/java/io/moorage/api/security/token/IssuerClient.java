@@ -28,6 +28,14 @@ final class IssuerClient {
     /** Entra ID's error if a server redeems a code whose redirect URI has the platform "Single-page application". */
     private static final String ONLY_FOR_BROWSERS = "AADSTS9002327";
 
+    /** Errors that do not depend on the user's code (RFC 6749, sections 4.1.2.1 and 5.2). */
+    private static final List<String> GENERAL_ERRORS = List.of(
+            "invalid_client",
+            "unauthorized_client",
+            "unsupported_grant_type",
+            "server_error",
+            "temporarily_unavailable");
+
     /** The answer of the token endpoint. The access token is empty if there is none. */
     record IssuedTokens(String idToken, String accessToken) {
         @Override
@@ -80,25 +88,36 @@ final class IssuerClient {
      * them. So the next is tried after {@code invalid_client}.
      *
      * @param secret empty for a public client
+     * @param failures learns of the failures that would hit every user, but not of a wrong code, which anyone can send
      */
-    IssuedTokens redeem(Map<String, String> grant, String secret)
+    IssuedTokens redeem(Map<String, String> grant, String secret, FailedRedemptions failures)
             throws IOException, ParseException, InvalidTokenException {
         Map<String, Object> answer = Map.of();
-        for (String method : secret.isEmpty() ? List.of("none") : secretMethods()) {
-            answer = requestTokens(grant, method, secret);
-            if (!"invalid_client".equals(answer.get("error"))) {
-                break;
+        try {
+            for (String method : secret.isEmpty() ? List.of("none") : secretMethods()) {
+                answer = requestTokens(grant, method, secret);
+                if (!"invalid_client".equals(answer.get("error"))) {
+                    break;
+                }
             }
+        } catch (IOException | ParseException e) {
+            failures.fail(issuer, secret, Reasons.of(e));
+            throw e;
         }
         if (answer.get("id_token") instanceof String token) {
+            failures.succeed(issuer);
             return new IssuedTokens(token, Objects.toString(answer.get("access_token"), ""));
         }
         String reason = Stream.of(answer.get("error"), answer.get("error_description"))
                 .filter(Objects::nonNull)
                 .map(Object::toString)
                 .collect(Collectors.joining(": "));
-        throw InvalidTokenException.invalid("the issuer gave no ID token ("
-                + Reasons.foreign(secret.isEmpty() ? reason : reason.replace(secret, "...")) + "); " + remedy(reason));
+        String why = "the issuer gave no ID token ("
+                + Reasons.foreign(secret.isEmpty() ? reason : reason.replace(secret, "...")) + "); " + remedy(reason);
+        if (GENERAL_ERRORS.stream().anyMatch(reason::startsWith) || reason.contains(ONLY_FOR_BROWSERS)) {
+            failures.fail(issuer, secret, why);
+        }
+        throw InvalidTokenException.invalid(why);
     }
 
     private String remedy(String reason) {

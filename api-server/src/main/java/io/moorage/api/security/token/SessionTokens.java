@@ -91,6 +91,7 @@ public final class SessionTokens {
     private final SecureRandom random = new SecureRandom();
     private ClusterKeys keys;
     private long keysReadNanos;
+    private String keysProblem = "";
 
     /**
      * @param keysFile null or missing: there are no sessions
@@ -109,11 +110,19 @@ public final class SessionTokens {
             keysReadNanos = System.nanoTime();
             try {
                 keys = ClusterKeys.read(SETTING, keysFile);
+                keysProblem = "";
             } catch (IllegalArgumentException e) {
+                keysProblem = e.getMessage();
                 LOG.error("sessions are still encrypted with the former keys: {}", e.getMessage());
             }
         }
         return keys;
+    }
+
+    /** Says why the file with the keys cannot be read any more; empty if it can. */
+    public synchronized Optional<String> keysProblem() {
+        keys();
+        return Optional.of(keysProblem).filter(problem -> !problem.isEmpty());
     }
 
     /** Whether there is a key to issue sessions with. */

@@ -74,6 +74,7 @@ final class TokenIssuer {
     private volatile String name = "";
 
     private volatile boolean hasKeys;
+    private volatile boolean hasFailed;
 
     private TokenIssuer(String description, Documents documents, String baseUrl, String keysUrl, String audience) {
         this.description = description;
@@ -190,7 +191,21 @@ final class TokenIssuer {
                 e);
     }
 
-    private JWKSet fetchKeys() throws JWKSetUnavailableException {
+    /** Whether the last attempt to fetch the keys has failed. */
+    boolean hasFailed() {
+        return hasFailed;
+    }
+
+    /** Asks the issuer now, without changing the cached keys. Says why its keys cannot be fetched; "" if they can. */
+    String probe() {
+        try {
+            return download().isEmpty() ? description + " publishes no keys" : "";
+        } catch (IOException | ParseException e) {
+            return "the keys of " + description + " cannot be fetched: " + Reasons.foreign(Reasons.of(e));
+        }
+    }
+
+    private JWKSet download() throws IOException, ParseException {
         try {
             Map<String, Object> configuration = JSONObjectUtils.parse(documents.get(baseUrl + DISCOVERY));
             String issuer = JSONObjectUtils.getString(configuration, "issuer");
@@ -198,8 +213,22 @@ final class TokenIssuer {
                 throw new IOException("its discovery document is that of issuer '" + issuer + "'");
             }
             String url = keysUrl == null ? JSONObjectUtils.getString(configuration, "jwks_uri") : keysUrl;
+            if (url == null) {
+                throw new IOException("its discovery document has no jwks_uri");
+            }
             JWKSet keys = JWKSet.parse(documents.get(url));
             name = issuer;
+            hasFailed = false;
+            return keys;
+        } catch (IOException | ParseException e) {
+            hasFailed = true;
+            throw e;
+        }
+    }
+
+    private JWKSet fetchKeys() throws JWKSetUnavailableException {
+        try {
+            JWKSet keys = download();
             hasKeys = true;
             return keys;
         } catch (IOException | ParseException e) {

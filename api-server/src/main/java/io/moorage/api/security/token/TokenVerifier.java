@@ -120,6 +120,7 @@ public final class TokenVerifier {
     private final TokenIssuer kubernetes;
     private final Function<String, ClientSecret> clientSecrets;
     private final Map<OidcIssuer, TokenIssuer> issuers = new ConcurrentHashMap<>();
+    private final FailedRedemptions redemptions = new FailedRedemptions();
 
     /** For issuers without client secrets. */
     public TokenVerifier(Supplier<List<OidcIssuer>> issuers, Documents kubernetes) {
@@ -172,7 +173,10 @@ public final class TokenVerifier {
         try {
             JWTClaimsSet claims = SignedJWT.parse(token).getJWTClaimsSet();
             Optional<OidcIssuer> issuer = issuer(configured.get(), claims);
-            return NestedClaims.find(claims, issuer.map(OidcIssuer::usernameClaim).orElse("sub")) instanceof String name
+            return NestedClaims.find(
+                                    claims,
+                                    issuer.map(OidcIssuer::usernameClaim).orElse("sub"))
+                            instanceof String name
                     ? issuer.map(OidcIssuer::prefix).orElse("") + name
                     : "";
         } catch (ParseException e) {
@@ -298,11 +302,26 @@ public final class TokenVerifier {
         return configured.get();
     }
 
-    /** Returns one sentence for each issuer whose tokens cannot be accepted, for the status of the cluster. */
-    public List<String> problems() {
-        return issuers().stream()
-                .map(OidcIssuer::problem)
-                .filter(problem -> !problem.isEmpty())
-                .toList();
+    /** Asks an issuer, which may take 20 s. Says in a sentence why tokens or sign-ins to the console fail; "" if no cause is known. */
+    public String probe(OidcIssuer issuer) {
+        if (!issuer.problem().isEmpty()) {
+            return issuer.problem();
+        }
+        String unreachable = open(issuer).probe();
+        if (!unreachable.isEmpty()) {
+            return unreachable;
+        }
+        ClientSecret secret = clientSecret(issuer);
+        String why = secret.problem().isEmpty() ? redemptions.problem(issuer, secret.value()) : secret.problem();
+        return why.isEmpty() ? "" : "issuer '" + issuer.url() + "' signs nobody in to the console: " + why;
+    }
+
+    /** Like {@link #probe}, for the tokens of ServiceAccounts. It asks only after a failure, because a local cluster has no such keys. */
+    public String probeKubernetes() {
+        return kubernetes.hasFailed() ? kubernetes.probe() : "";
+    }
+
+    FailedRedemptions redemptions() {
+        return redemptions;
     }
 }

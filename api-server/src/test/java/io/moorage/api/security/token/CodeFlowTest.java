@@ -240,6 +240,26 @@ class CodeFlowTest {
     }
 
     @Test
+    void aProbeNamesWhatStopsEverySignInUntilItIsMended() throws Exception {
+        configure("sub", "right");
+        CodeFlow flow = new CodeFlow(tokens);
+        issuer.demandSecret("client_secret_basic", SECRET);
+        assertThatThrownBy(() -> flow.complete(flow.begin(server.issuer().url(), CLIENT, CALLBACK), "guessed"))
+                .hasMessageContaining("invalid_grant");
+        assertThat(tokens.probe(configured.get(0))).as("a wrong code").isEmpty();
+
+        issuer.demandSecret("client_secret_basic", "renewed at the issuer");
+        assertThatThrownBy(this::signIn).hasMessageContaining("invalid_client");
+        assertThat(tokens.probe(configured.get(0))).contains("invalid_client").doesNotContain(SECRET);
+        issuer.demandSecret("client_secret_basic", SECRET);
+        signIn();
+        assertThat(tokens.probe(configured.get(0))).isEmpty();
+
+        server.redirect(TestIssuer.KEYS, server.issuer().url());
+        assertThat(tokens.probe(configured.get(0))).as("with cached keys").contains("cannot be fetched", "HTTP 302");
+    }
+
+    @Test
     void theTokenInTheUrlForSigningOutIsNoBearerToken() throws Exception {
         assertThat(signIn().signOutUrls()).isEmpty();
         issuer.offerSignOut();

@@ -196,7 +196,7 @@ public final class ClusterCertificates {
         Origin.record(cluster, kubernetes);
         plan.news().forEach(news -> events.normal(cluster, news.reason(), news.message()));
         if (plan.state().get().refusesRotation(request)) {
-            events.warning(
+            events.stopped(
                     cluster,
                     Reason.CA_NOT_ROTATED,
                     "the annotation " + Moorage.ROTATE_CA_ANNOTATION
