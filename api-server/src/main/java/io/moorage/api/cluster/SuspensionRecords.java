@@ -10,6 +10,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.TaskHealth;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
@@ -109,7 +110,7 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
     private final ScheduledExecutorService saver =
             new ScheduledThreadPoolExecutor(1, DaemonThreads.named("suspensions"));
     private final AtomicBoolean isSaveDue = new AtomicBoolean();
-    private final AtomicBoolean isFailing = new AtomicBoolean();
+    private final TaskHealth health = new TaskHealth("storing suspensions", System::nanoTime);
 
     /** After a failed read, the leader is left out for a while, so that the reads for many people do not each wait for it. */
     private volatile long leaderFailedNanos = System.nanoTime() - MAX_AGE_NANOS;
@@ -136,10 +137,18 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
         }
     }
 
+    public TaskHealth health() {
+        return health;
+    }
+
     private void saveAll() {
+        health.begin();
         isSaveDue.set(false);
         unsaved.keySet().forEach(this::trySave);
-        if (!unsaved.isEmpty()) {
+        if (unsaved.isEmpty()) {
+            health.succeed();
+        } else {
+            health.fail("the volume 'system' does not take them; delete no suspended user until it does");
             scheduleSave(RETRY_MS);
         }
     }
@@ -148,9 +157,7 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
         try {
             save(person);
         } catch (MoorageException e) {
-            if (!isFailing.getAndSet(true)) {
-                LOG.warn("cannot store a suspension, so do not delete suspended users yet; retrying: {}", Reasons.of(e));
-            }
+            LOG.debug("cannot store a suspension; retrying: {}", Reasons.of(e));
         }
     }
 
@@ -176,7 +183,6 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
             if (after.equals(before) || ofLeader.put(nameOf(person), after, version)) {
                 remember(person, Optional.of(after));
                 unsaved.remove(person, seen);
-                isFailing.set(false);
                 return;
             }
         }
