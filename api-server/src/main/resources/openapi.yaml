@@ -277,6 +277,7 @@ paths:
         - {$ref: '#/components/parameters/delimiter'}
         - {$ref: '#/components/parameters/recursiveList'}
         - {$ref: '#/components/parameters/contents'}
+        - {$ref: '#/components/parameters/omitDenied'}
         - {$ref: '#/components/parameters/startAfter'}
         - {$ref: '#/components/parameters/listLimit'}
         - {$ref: '#/components/parameters/snapshot'}
@@ -320,6 +321,7 @@ paths:
         - {$ref: '#/components/parameters/delimiter'}
         - {$ref: '#/components/parameters/recursiveList'}
         - {$ref: '#/components/parameters/contents'}
+        - {$ref: '#/components/parameters/omitDenied'}
         - {$ref: '#/components/parameters/startAfter'}
         - {$ref: '#/components/parameters/listLimit'}
         - {$ref: '#/components/parameters/snapshot'}
@@ -983,6 +985,7 @@ components:
     delimiter: {name: delimiter, in: query, schema: {type: string, default: /}}
     recursiveList: {name: recursive, in: query, description: Also list the entries of subdirectories, schema: {type: boolean}}
     contents: {name: contents, in: query, description: Add the contents of small files to a recursive list, schema: {type: boolean}}
+    omitDenied: {name: omitDenied, in: query, description: 'Leave out the names that a policy denies, instead of refusing the list of one directory. Do not copy or delete by such a list', schema: {type: boolean}}
     startAfter: {name: startAfter, in: query, description: The next of the previous page, schema: {type: string}}
     listLimit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
     recursiveDeletion: {name: recursive, in: query, description: 'once is true, and demands X-Moorage-Session', schema: {type: string, enum: ['true', 'false', once]}}
@@ -1289,6 +1292,7 @@ components:
         commonPrefixes: {type: array, items: {type: string}}
         truncated: {type: boolean}
         next: {type: string}
+        omitted: {type: boolean, description: Whether names were left out; only with omitDenied=true}
     KeyValue:
       x-record: KeyEntry
       type: object
@@ -1654,7 +1658,7 @@ components:
         subjects: {type: array, items: {$ref: '#/components/schemas/Subject'}}
         suspended: {type: boolean}
         rateLimits: {$ref: '#/components/schemas/RateLimits'}
-    UserVerdict: {x-record: UserInfo.Verdict, type: object, properties: {allowed: {type: boolean}, rule: {type: string}, publicAccess: {type: string, description: What opens the volume to everybody; empty if nothing does}}}
+    UserVerdict: {x-record: UserInfo.Verdict, type: object, properties: {allowed: {type: boolean}, partly: {type: boolean, description: 'Only some of it is allowed, or only for some requests; allowed is then false'}, rule: {type: string}, publicAccess: {type: string, description: What opens the volume to everybody; empty if nothing does}}}
     KeyEntryPage: {x-record: KeyEntry.Page, type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/KeyValue'}}, truncated: {type: boolean}, next: {type: string}}}
     KeyTransactionOutcome: {x-record: KeyTransaction.Outcome, type: object, properties: {succeeded: {type: boolean}, version: {type: string}, results: {type: array, items: {$ref: '#/components/schemas/OperationResult'}}}}
     KeyEntrySwapped: {x-record: KeyEntry.Swapped, type: object, properties: {swapped: {type: boolean}, version: {type: string}, current: {$ref: '#/components/schemas/KeyValue'}}}

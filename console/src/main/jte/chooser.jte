@@ -7,18 +7,19 @@
 @param FilesPage.Chooser page
 !{String section = page.route().equals("time") ? "Time" : "Files";}
 !{var volumes = page.volumes();}
+!{boolean hasVolumes = volumes.total() + page.admitting().total() > 0;}
 @template.layouts.page(visit = visit, title = section, section = section, content = @`
   <div class="head">
     <div><h1>${section}</h1><p class="muted">Choose a volume.</p></div>
-    @if(volumes.total() > 0)<div class="actions">@template.parts.filter(page.route(), volumes.filter(), "Filter by name")</div>@endif
+    @if(hasVolumes)<div class="actions">@template.parts.filter(page.route(), volumes.filter(), "Filter by name")</div>@endif
   </div>
-  @if(volumes.items().isEmpty())
+  @if(volumes.items().isEmpty() && page.admitting().items().isEmpty())
     <div class="card">
-      @template.parts.empty("volume", volumes.total() > 0 ? "No volume has such a name" : "No volumes yet", content = @`
+      @template.parts.empty("volume", hasVolumes ? "No volume has such a name" : "No volumes yet", content = @`
         @if(visit.createsVolumes())Files live in volumes. <a href="volumes">Create one</a>.@else Ask an administrator for a grant.@endif
       `)
     </div>
-  @else
+  @elseif(!volumes.items().isEmpty())
     <ul class="choices">
       @for(VolumeInfo volume : volumes.items())
         <li>
@@ -30,5 +31,6 @@
       @endfor
     </ul>
   @endif
-  @template.parts.pager(Href.to(page.route(), "filter", volumes.filter()), volumes.isFirst(), volumes.next())
+  @template.parts.admitting(page.admitting())
+  @template.parts.pager(Href.to(page.route(), "filter", volumes.filter()), volumes.isFirst(), volumes.nextBeside(page.admitting()))
 `)

@@ -13,7 +13,7 @@
   <div class="head">
     <div>@template.parts.crumbs(file, "Files", "files")</div>
     <div class="actions">
-      @if(file.isPresent())<a class="button" href="${file.href("time")}">@template.parts.icon("time")Earlier states</a>@endif
+      @if(file.isPresent() && page.volume() != null)<a class="button" href="${file.href("time")}">@template.parts.icon("time")Earlier states</a>@endif
       @if(facts != null)
         @if(writes)
           @template.parts.opener("rename", "Rename", "pen")

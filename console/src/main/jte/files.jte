@@ -8,7 +8,8 @@
 @param Visit visit
 @param FilesPage page
 !{FileAddress directory = page.directory();}
-!{boolean writes = directory.isWritableFor(visit);}
+!{boolean writes = directory.takesUploadsOf(visit);}
+!{boolean changesFolder = !directory.path().isEmpty() && directory.isWritableFor(visit);}
 !{String first = page.href("files");}
 !{boolean changesRows = writes || page.rows().stream().anyMatch(row -> row.address().isWritableFor(visit));}
 !{String restore = changesRows ? Href.to(page.href("selection-restore"), "after", visit.param("after")) : "";}
@@ -35,9 +36,9 @@
         <input type="hidden" name="deleted" value="true" disabled="${!page.showsDeleted()}">
       `)
       <div class="actions">
-        @if(page.offersDeleted())<a class="button quiet" href="${directory.href("files", "filter", page.filter(), "deleted", page.showsDeleted() ? "" : "true")}">@template.parts.icon("undo")${page.showsDeleted() ? "Hide" : "Show"} deleted</a>@endif
-        @if(directory.isPresent())<a class="button quiet" href="${directory.href("time")}">@template.parts.icon("time")Earlier states</a>@endif
-        @if(writes && !directory.path().isEmpty())
+        @if(page.offersDeleted(visit))<a class="button quiet" href="${directory.href("files", "filter", page.filter(), "deleted", page.showsDeleted() ? "" : "true")}">@template.parts.icon("undo")${page.showsDeleted() ? "Hide" : "Show"} deleted</a>@endif
+        @if(directory.isPresent() && page.volume() != null)<a class="button quiet" href="${directory.href("time")}">@template.parts.icon("time")Earlier states</a>@endif
+        @if(changesFolder)
           @template.parts.opener("rename", "Rename folder", "pen", "quiet")
           @template.parts.opener("delete", "Delete folder", "trash", "quiet")
         @endif
@@ -45,11 +46,12 @@
     </div>
     <div id="listing" data-source="${Href.to(first, "after", visit.param("after"))}">
       @if(page.isGrantsOnly())<p class="note">You have access to these parts of the volume.</p>@endif
+      @if(page.hasOmitted())<p class="note">Some names are not shown, because the policy of the volume denies them to you.</p>@endif
       @if(page.rows().isEmpty())
         @template.parts.empty(page.filter().isEmpty() ? "upload" : "search", page.filter().isEmpty() ? "Nothing here" : "No name begins like that", content = @`
           @if(!page.filter().isEmpty())The filter compares the start of each name, with upper and lower case. <a href="${directory.page()}">Show all</a>
           @elseif(writes)Drop files or folders on this page to upload them.
-          @else This folder is empty.@endif
+          @elseif(!page.hasOmitted())This folder is empty.@endif
         `)
       @else
         <table>
@@ -84,6 +86,6 @@
     @template.parts.dialog(id = "create", title = "New folder", action = directory.href("folder-create"), submit = "Create", content = @`
       <label>Name<input name="name" required spellcheck="false"></label>
     `)
-    @if(!directory.path().isEmpty())@template.parts.changeDialogs(directory, page.volume())@endif
   @endif
+  @if(changesFolder)@template.parts.changeDialogs(directory, page.volume())@endif
 `)

@@ -59,14 +59,14 @@
       @else
         <div class="toolbar">
           <h2>Changes since @template.parts.state(address)</h2>
-          @if(page.difference() != null)
-            <div class="actions">
-              <a class="button quiet" href="${address.page()}">@template.parts.icon("folder")Browse</a>
+          <div class="actions">
+            <a class="button quiet" href="${address.page()}">@template.parts.icon("folder")Browse</a>
+            @if(page.difference() != null)
               @if(visit.manages(volume.name()))@template.parts.opener("clone", "Clone", "copy", "quiet")@endif
               @if(restores && isDeletable)@template.parts.opener("delete", "Delete snapshot", "trash", "quiet")@endif
               @if(restores && address.isDirectory() && (!page.difference().items().isEmpty() || page.difference().truncated()))@template.parts.opener("restore", "Restore all", "undo")@endif
-            </div>
-          @endif
+            @endif
+          </div>
         </div>
         @if(page.difference() == null)
           @template.parts.empty("alert", "This state cannot be shown", content = @`${Words.sentence(page.problem())}`)

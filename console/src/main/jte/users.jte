@@ -48,9 +48,9 @@
       </div>
       <datalist id="user-names"><option>anonymous</option>@for(var user : users.items())<option>${user.name()}</option>@endfor</datalist>
       @if(page.verdict() != null)
-        <div class="banner ${page.verdict().allowed() ? "good" : "bad"}" role="status">
-          @template.parts.icon(page.verdict().allowed() ? "check" : "close")
-          <p><strong>${page.verdict().allowed() ? "Allowed" : "Denied"}:</strong> ${Words.name(page.verdict().rule())}@if(!page.verdict().publicAccess().isEmpty()). The volume is public: ${page.verdict().publicAccess()}@endif</p>
+        <div class="banner ${page.verdict().allowed() ? "good" : page.verdict().partly() ? "warn" : "bad"}" role="status">
+          @template.parts.icon(page.verdict().allowed() ? "check" : page.verdict().partly() ? "alert" : "close")
+          <p><strong>${page.verdict().allowed() ? "Allowed" : page.verdict().partly() ? "Partly allowed" : "Denied"}:</strong> ${Words.name(page.verdict().rule())}@if(!page.verdict().publicAccess().isEmpty()). The volume is public: ${page.verdict().publicAccess()}@endif</p>
           <a class="button" href="${Href.to("policy", "volume", visit.param("volume"))}">Policy of the volume</a>
         </div>
       @elseif(!page.verdictProblem().isEmpty())

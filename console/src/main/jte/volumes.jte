@@ -7,22 +7,23 @@
 @param Visit visit
 @param VolumesPage page
 !{var volumes = page.volumes();}
+!{boolean hasVolumes = volumes.total() + page.admitting().total() > 0;}
 @template.layouts.page(visit = visit, title = "Volumes", section = "Volumes", content = @`
   <div class="head">
     <div><h1>Volumes</h1><p class="muted">Each volume is also an S3 bucket and a space of keys.</p></div>
     <div class="actions">
-      @if(volumes.total() > 0)@template.parts.filter("volumes", volumes.filter(), "Filter by name")@endif
+      @if(hasVolumes)@template.parts.filter("volumes", volumes.filter(), "Filter by name")@endif
       @if(visit.createsVolumes())@template.parts.opener("create", "Create volume", "plus", "primary")@endif
     </div>
   </div>
   <div id="live" class="stack" data-live="${Href.to("volumes", "filter", volumes.filter(), "after", visit.param("after"))}">
-    @if(volumes.items().isEmpty())
+    @if(volumes.items().isEmpty() && page.admitting().items().isEmpty())
       <div class="card">
-        @template.parts.empty("volume", volumes.total() > 0 ? "No volume has such a name" : "No volumes yet", content = @`
-          @if(volumes.total() > 0)<a href="volumes">Show all volumes</a>@elseif(visit.createsVolumes())Create one, and drop files into it.@else Ask an administrator for a grant.@endif
+        @template.parts.empty("volume", hasVolumes ? "No volume has such a name" : "No volumes yet", content = @`
+          @if(hasVolumes)<a href="volumes">Show all volumes</a>@elseif(visit.createsVolumes())Create one, and drop files into it.@else Ask an administrator for a grant.@endif
         `)
       </div>
-    @else
+    @elseif(!volumes.items().isEmpty())
       <div class="card table">
         <table>
           <thead><tr><th>Name</th><th>State</th><th class="number wide-only">Entries</th><th class="number">Size</th><th class="number wide-only">Saved</th><th class="wide-only">Quota</th><th class="wide-only">History</th><th><span class="unseen">Files</span></th></tr></thead>
@@ -44,7 +45,8 @@
         </table>
       </div>
     @endif
-    @template.parts.pager(Href.to("volumes", "filter", volumes.filter()), volumes.isFirst(), volumes.next())
+    @template.parts.admitting(page.admitting())
+    @template.parts.pager(Href.to("volumes", "filter", volumes.filter()), volumes.isFirst(), volumes.nextBeside(page.admitting()))
 
     @if(!page.deleted().isEmpty())
       <section class="card">

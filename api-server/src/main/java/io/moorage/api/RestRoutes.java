@@ -17,6 +17,7 @@ import static io.moorage.api.security.RoutePermission.VIEWER;
 import static io.moorage.api.security.RoutePermission.WRITES_ENTRIES;
 
 import io.moorage.admin.control.ControlPlane;
+import io.moorage.api.cluster.AccessApi;
 import io.moorage.api.cluster.BusiestApi;
 import io.moorage.api.cluster.GroupsApi;
 import io.moorage.api.cluster.HealthApi;
@@ -49,6 +50,7 @@ import io.moorage.api.kv.LogApi;
 import io.moorage.api.kv.RaftApi;
 import io.moorage.api.kv.Watchers;
 import io.moorage.api.rest.RestFrontEnd.Route;
+import io.moorage.api.s3.auth.PolicyRequest;
 import io.moorage.api.s3.object.CarriedFields;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.RoutePermission;
@@ -95,7 +97,9 @@ final class RestRoutes {
                 access.plane(),
                 new HealthApi(access.plane(), policies, users, idleIssuersAndWebhooks, checks::describe),
                 new VolumesApi(volumes, policies, settings),
-                new UsersApi(users, suspensions, policies)));
+                new UsersApi(users, suspensions)));
+        AccessApi questions = new AccessApi(users, policies, access, PolicyRequest::conditionsOfAnyRequest);
+        routes.add(get("/storage/users/{user}/access", ADMIN, questions::show));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));
         routes.add(get("/storage/traffic", VIEWER, exchange -> exchange.json(200, traffic.overview())));
         routes.addAll(resources(resources));
@@ -152,7 +156,6 @@ final class RestRoutes {
                 patch("/storage/users/{user}", ADMIN, users::update),
                 delete("/storage/users/{user}", ADMIN, users::delete),
                 post("/storage/users/{user}/key", ADMIN, users::rotateKey),
-                get("/storage/users/{user}/access", ADMIN, users::access),
                 get("/storage/whoami", SIGNED_IN, users::whoami));
     }
 

@@ -379,6 +379,10 @@ class CliTest {
         answer = "{\"allowed\":false,\"rule\":\"no grant covers it\"}";
         assertThat(moorage("can", "ann", "write", "photos:")).isEqualTo(4);
         assertThat(text(out)).isEqualTo("no: no grant covers it\n");
+
+        answer = "{\"allowed\":false,\"partly\":true,\"rule\":\"hr/ is denied\"}";
+        assertThat(moorage("can", "ann", "read", "photos:")).isEqualTo(4);
+        assertThat(text(out)).isEqualTo("partly: hr/ is denied\n");
     }
 
     @Test

@@ -18,6 +18,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -209,12 +210,39 @@ public final class FilesClient {
 
     /** Lists the files and subdirectories of a directory, in the order of their keys. A directory that was created lists itself first. */
     public Stream<FileInfo> list(String directory) {
-        return list(directory.isEmpty() || directory.endsWith("/") ? directory : directory + "/", false);
+        return list(prefixOf(directory), false);
+    }
+
+    /**
+     * Lists a directory for a person. Where {@link #list(String)} is refused because a policy denies some names, this leaves them out.
+     * So do not copy or delete by its result.
+     *
+     * @param onOmission runs for each page that lacks a name
+     */
+    public Stream<FileInfo> listVisible(String directory, Runnable onOmission) {
+        return entries(after -> {
+            FileListing page = http.send(
+                    listing(new Query(prefixOf(directory), false, false, after, 1000))
+                            .query("omitDenied", true),
+                    FileListing.class);
+            if (Boolean.TRUE.equals(page.omitted())) {
+                onOmission.run();
+            }
+            return page;
+        });
+    }
+
+    private static String prefixOf(String directory) {
+        return directory.isEmpty() || directory.endsWith("/") ? directory : directory + "/";
     }
 
     private Stream<FileInfo> list(String prefix, boolean recursive) {
+        return entries(after -> page(new Query(prefix, recursive, false, after, 1000)));
+    }
+
+    private static Stream<FileInfo> entries(Function<String, FileListing> pageAfter) {
         return Pages.stream(after -> {
-            FileListing page = page(new Query(prefix, recursive, false, after, 1000));
+            FileListing page = pageAfter.apply(after);
             List<FileInfo> items = new ArrayList<>(page.items());
             if (!page.commonPrefixes().isEmpty()) {
                 page.commonPrefixes().forEach(key -> items.add(FileInfo.ofImpliedDirectory(key)));
@@ -225,14 +253,16 @@ public final class FilesClient {
     }
 
     public FileListing page(Query query) {
-        return http.send(
-                request("GET", "")
-                        .query("prefix", query.prefix())
-                        .query("recursive", query.recursive())
-                        .query("contents", query.withContents() ? true : null)
-                        .query("startAfter", query.startAfter())
-                        .query("limit", query.limit()),
-                FileListing.class);
+        return http.send(listing(query), FileListing.class);
+    }
+
+    private ApiRequest listing(Query query) {
+        return request("GET", "")
+                .query("prefix", query.prefix())
+                .query("recursive", query.recursive())
+                .query("contents", query.withContents() ? true : null)
+                .query("startAfter", query.startAfter())
+                .query("limit", query.limit());
     }
 
     /** Deletes a file or an empty directory. Returns whether it existed. */

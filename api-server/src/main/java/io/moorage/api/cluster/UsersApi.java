@@ -4,12 +4,6 @@ import io.moorage.admin.control.RateLimits;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.InternalRequest;
-import io.moorage.api.security.Authorizer;
-import io.moorage.api.security.Authorizer.Decision;
-import io.moorage.api.security.Authorizer.Permission;
-import io.moorage.api.security.Authorizer.Policies;
-import io.moorage.api.security.Authorizer.Scope;
-import io.moorage.api.security.ConditionKeys;
 import io.moorage.api.security.Principal;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessGrant;
@@ -21,7 +15,6 @@ import io.moorage.sdk.model.Items;
 import io.moorage.sdk.model.RequestRates;
 import io.moorage.sdk.model.UserInfo;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -30,17 +23,12 @@ import java.util.function.ToLongFunction;
 
 /** Users, at /storage/users. Only the response that creates an access key shows its secret. */
 public final class UsersApi {
-    /** Stands for requests without credentials, unless a user has this name. */
-    private static final String ANONYMOUS = "anonymous";
-
     private final Users users;
     private final SuspensionRecords suspensions;
-    private final Policies policies;
 
-    public UsersApi(Users users, SuspensionRecords suspensions, Policies policies) {
+    public UsersApi(Users users, SuspensionRecords suspensions) {
         this.users = users;
         this.suspensions = suspensions;
-        this.policies = policies;
     }
 
     public void list(HttpExchange exchange) throws IOException {
@@ -154,39 +142,6 @@ public final class UsersApi {
                 .filter(limit -> limit > 0)
                 .min()
                 .orElse(0);
-    }
-
-    /** Tells whether a user may do something, and by which rule. */
-    public void access(HttpExchange exchange) throws IOException {
-        String name = exchange.pathParam("user");
-        Optional<User> user = users.byName(name);
-        if (user.isEmpty() && !name.equals(ANONYMOUS)) {
-            throw Problem.notFound("there is no user '" + name + "'");
-        }
-        Permission permission = switch (exchange.query("action")) {
-            case "read" -> Permission.READ;
-            case "write" -> Permission.WRITE;
-            case "admin" -> Permission.MANAGE;
-            default -> throw Problem.invalid("action '" + exchange.query("action") + "' must be read, write or admin");
-        };
-        String volume = exchange.query("volume");
-        if (volume.isEmpty()) {
-            throw Problem.invalid("the query parameter 'volume' is missing");
-        }
-        String key = exchange.query("key");
-        Scope scope = key.isEmpty() || key.endsWith("/")
-                ? Scope.below(volume, key)
-                : Scope.object(volume, key, () -> policies.entry(volume, key));
-        Principal principal =
-                user.map(found -> new Principal(name, "", List.of(found))).orElse(Principal.ANONYMOUS);
-        Decision decision = user.filter(User::suspended).isPresent()
-                ? new Decision(false, "the user is suspended")
-                : new Authorizer(
-                                principal,
-                                () -> ConditionKeys.withoutRequest(principal, Instant.now(), Optional.empty()),
-                                policies)
-                        .decide(permission, scope);
-        exchange.json(200, new UserInfo.Verdict(decision.allowed(), decision.rule(), policies.publicAccess(volume)));
     }
 
     private static ClusterRole role(String title) {

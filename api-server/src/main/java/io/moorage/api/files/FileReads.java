@@ -10,6 +10,7 @@ import io.moorage.api.http.EntryPath;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.volumes.AuthorizedVolumes;
+import io.moorage.api.volumes.VisibleListing;
 import io.moorage.client.EntryReader;
 import io.moorage.client.VolumeStore.UnreadableEntries;
 import io.moorage.protocol.v1.Entry;
@@ -182,16 +183,25 @@ public final class FileReads {
         if (withContents && !delimiter.isEmpty()) {
             throw Problem.invalid("contents=true cannot have the delimiter '" + delimiter + "'; add recursive=true");
         }
+        boolean omitsDenied = exchange.flag("omitDenied");
+        if (omitsDenied && !delimiter.equals("/")) {
+            throw Problem.invalid("omitDenied=true lists one directory, so it cannot have "
+                    + (delimiter.isEmpty()
+                            ? "recursive=true or an empty delimiter"
+                            : "the delimiter '" + delimiter + "'")
+                    + "; remove one of them");
+        }
+        StateSelector selector = new StateSelector(volumes, exchange, path.volume());
+        VisibleListing visible = volumes.visibleListing(exchange, path.volume());
         ListedContents.Page listed = withContents
                 ? new ListedContents(volumes, exchange, path.volume()).list(prefix, startAfter, limit)
                 : new ListedContents.Page(
-                        new StateSelector(volumes, exchange, path.volume()).list(prefix, delimiter, startAfter, limit),
+                        omitsDenied
+                                ? selector.list(visible::list, prefix, delimiter, startAfter, limit)
+                                : selector.list(prefix, delimiter, startAfter, limit),
                         Map.of());
         ListResponse page = listed.listing();
-        String root = new StateSelector(volumes, exchange, path.volume())
-                .snapshotPath(prefix)
-                .map(SnapshotPath::root)
-                .orElse("");
+        String root = selector.snapshotPath(prefix).map(SnapshotPath::root).orElse("");
         exchange.json(
                 200,
                 new FileListing(
@@ -209,7 +219,8 @@ public final class FileReads {
                                 .toList(),
                         page.getCommonPrefixesList(),
                         page.getTruncated(),
-                        page.getNextStartAfter()));
+                        page.getNextStartAfter(),
+                        omitsDenied ? visible.hasOmitted() : null));
     }
 
     /** Lists files of which no replica has all bytes. */

@@ -3,7 +3,6 @@ package io.moorage.api.history;
 import com.google.protobuf.ByteString;
 import io.moorage.api.security.Authorizer;
 import io.moorage.client.CallOptions;
-import io.moorage.client.FileOperations;
 import io.moorage.client.VersionedStore.VersionListing;
 import io.moorage.client.VolumeHistory.NamedSnapshot;
 import io.moorage.client.VolumeStore;
@@ -28,6 +27,12 @@ import java.util.stream.Stream;
  */
 public record SnapshotPath(String root, String key, CallOptions call) {
     private static final String DIRECTORY = ".snapshot/";
+
+    /** Lists a page of a volume, as {@link io.moorage.client.FileOperations#list} does. */
+    @FunctionalInterface
+    public interface Lister {
+        ListResponse list(String prefix, String delimiter, String startAfter, int limit, CallOptions call);
+    }
 
     /** Whether a key is in the directory of the snapshots. */
     public static boolean isReserved(String path) {
@@ -76,7 +81,7 @@ public record SnapshotPath(String root, String key, CallOptions call) {
     }
 
     /** Lists the keys that begin with this path. {@code startAfter} and the keys of the result are whole paths. */
-    public ListResponse list(FileOperations store, String delimiter, String startAfter, int limit) {
+    public ListResponse list(Lister store, String delimiter, String startAfter, int limit) {
         boolean startsWithin = startAfter.startsWith(root);
         if (!startsWithin && startAfter.compareTo(root) > 0) {
             return ListResponse.getDefaultInstance();

@@ -7,7 +7,6 @@ import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.CallOptions;
-import io.moorage.client.FileOperations;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeHistory;
 import io.moorage.protocol.PointInTime;
@@ -66,7 +65,11 @@ public record StateSelector(AuthorizedVolumes volumes, HttpExchange exchange, St
 
     /** Lists a page of the selected state, after checking the rights for the prefix. */
     public ListResponse list(String prefix, String delimiter, String startAfter, int limit) {
-        FileOperations store = volumes.store(exchange, volume);
+        return list(volumes.store(exchange, volume)::list, prefix, delimiter, startAfter, limit);
+    }
+
+    /** Lists a page of the selected state through a lister that checks the rights. */
+    public ListResponse list(SnapshotPath.Lister store, String prefix, String delimiter, String startAfter, int limit) {
         Optional<SnapshotPath> path = snapshotPath(prefix);
         if (path.isPresent()) {
             return path.get().list(store, delimiter, startAfter, limit);

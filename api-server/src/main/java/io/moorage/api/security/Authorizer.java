@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -56,26 +57,42 @@ public final class Authorizer {
      *
      * @param isBucket whether it is an operation of S3 on the bucket, whose resource in policies is the bucket
      * @param entry looks up the object; null if the caller cannot, so that its ACL gives nothing, and every denial by its tags applies
+     * @param listingKeys the condition keys of the listing that the operation is a part of, unless the request itself has them
      */
     public record Scope(
-            String volume, String key, boolean isPrefix, boolean isBucket, Supplier<Optional<Entry>> entry) {
+            String volume,
+            String key,
+            boolean isPrefix,
+            boolean isBucket,
+            Supplier<Optional<Entry>> entry,
+            Map<String, String> listingKeys) {
         public static Scope key(String volume, String key) {
-            return new Scope(volume, key, false, false, null);
+            return new Scope(volume, key, false, false, null, Map.of());
         }
 
         /** One key, for a caller that asks {@link Authorizer#confirms} before it uses the entry. */
         public static Scope object(String volume, String key, Supplier<Optional<Entry>> entry) {
-            return new Scope(volume, key, false, false, entry);
+            return new Scope(volume, key, false, false, entry, Map.of());
         }
 
         /** @param prefix "" = the whole volume */
         public static Scope below(String volume, String prefix) {
-            return new Scope(volume, prefix, true, false, null);
+            return new Scope(volume, prefix, true, false, null, Map.of());
         }
 
         /** @param prefix that a listing asks for; else "" */
         public static Scope bucket(String volume, String prefix) {
-            return new Scope(volume, prefix, true, true, null);
+            return new Scope(volume, prefix, true, true, null, Map.of());
+        }
+
+        /** Returns this scope as a part of a listing, with the condition keys that ListObjects has for the same parameters. */
+        Scope inListing(String prefix, String delimiter, int limit) {
+            Map<String, String> keys =
+                    new TreeMap<>(Map.of("s3:prefix", prefix, "s3:max-keys", Integer.toString(limit)));
+            if (!delimiter.isEmpty()) {
+                keys.put("s3:delimiter", delimiter);
+            }
+            return new Scope(volume, key, isPrefix, isBucket, entry, keys);
         }
 
         @Override
@@ -86,6 +103,13 @@ public final class Authorizer {
 
     /** @param rule the rule that decided, for the audit log and for {@code moorage can} */
     public record Decision(boolean allowed, String rule) {}
+
+    /** Whom the access control lists of objects can admit. Only reading all objects would tell whether one does. */
+    public enum ObjectAcls {
+        NOBODY,
+        NAMED_USERS,
+        EVERYBODY
+    }
 
     /** What the cluster's volumes say about access to them: policies, access control lists and owners. Thread-safe. */
     @FunctionalInterface
@@ -100,6 +124,32 @@ public final class Authorizer {
          */
         Optional<Decision> decide(
                 Principal principal, Supplier<Map<String, String>> conditions, String action, Scope scope);
+
+        /** Returns a denial if one statement denies the action for every key of the scope, and otherwise empty. */
+        default Optional<Decision> denyAll(
+                Principal principal, Supplier<Map<String, String>> conditions, String action, Scope scope) {
+            return Optional.empty();
+        }
+
+        /** Returns the beginnings of the values that a volume's policy compares s3:prefix with. It may allow or deny them. */
+        default List<String> namedPrefixes(Principal principal, String volume) {
+            return List.of();
+        }
+
+        /** Returns {@link SampleKeys} that begin with the prefixes, for each part that the policy of a volume may treat differently. */
+        default List<String> sampleKeys(Principal principal, String volume, List<String> prefixes) {
+            return List.of();
+        }
+
+        /** Returns the volumes that have a policy or access control lists, sorted by name. */
+        default List<String> volumesWithRules() {
+            return List.of();
+        }
+
+        /** Says whom the access control lists of a volume's objects can admit. */
+        default ObjectAcls objectAcls(String volume) {
+            return ObjectAcls.NOBODY;
+        }
 
         /** Returns empty unless an access control list allows the request. */
         default Optional<Decision> decideByAcl(Principal principal, Permission permission, Scope scope) {
@@ -214,6 +264,15 @@ public final class Authorizer {
         return principal;
     }
 
+    Policies policies() {
+        return policies;
+    }
+
+    /** Returns an authorizer for the same request, as if it had no credentials. */
+    Authorizer asAnonymous() {
+        return new Authorizer(Principal.ANONYMOUS, conditions, policies);
+    }
+
     /** The decision that the audit log shows: the denial, or else the last one. */
     public Decision lastDecision() {
         return last;
@@ -283,12 +342,16 @@ public final class Authorizer {
         return true;
     }
 
-    private Decision evaluate(Permission permission, Scope scope) {
+    Decision evaluate(Permission permission, Scope scope) {
         return byPolicies(permission, scope)
                 .or(() -> byRoleOrGrant(permission.access(), scope))
                 .or(() -> needsGrants ? Optional.empty() : policies.decideByAcl(principal, permission, scope))
-                .orElseGet(() -> new Decision(
-                        false, "no grant gives " + permission.access().title() + " for " + scope));
+                .orElseGet(() -> withoutGrant(permission, scope));
+    }
+
+    /** Returns the decision if no rule applies. */
+    static Decision withoutGrant(Permission permission, Scope scope) {
+        return new Decision(false, "no grant gives " + permission.access().title() + " for " + scope);
     }
 
     private Optional<Decision> byPolicies(Permission permission, Scope scope) {
@@ -298,16 +361,24 @@ public final class Authorizer {
         }
         return action.isEmpty()
                 ? Optional.empty()
-                : askPolicy(action, each -> askForEachUser(each, permission.access(), scope));
+                : askPolicy(action, each -> askForEachUser(policies, each, permission.access(), scope));
+    }
+
+    /** Whether the policy of the volume denies something for every key of a scope, and not just for some. */
+    boolean isDeniedForAll(Permission permission, Scope scope) {
+        return askPolicy(
+                        permission.action(),
+                        each -> askForEachUser(policies::denyAll, each, permission.access(), scope))
+                .isPresent();
     }
 
     /**
      * Asks the volume's policy about one user at a time. A Deny that names a user of the person denies to all of them. A Deny that only
      * exempts a user leaves the person the rights of that user, and of no other.
      */
-    private Optional<Decision> askForEachUser(String action, Access needed, Scope scope) {
+    private Optional<Decision> askForEachUser(Policies asked, String action, Access needed, Scope scope) {
         if (principal.users().size() <= 1) {
-            return policies.decide(principal, conditions, action, scope);
+            return asked.decide(principal, conditions, action, scope);
         }
         Supplier<Map<String, String>> shared = Suppliers.memoize(conditions::get);
         Map<Boolean, List<User>> byGrant = principal.users().stream()
@@ -316,7 +387,7 @@ public final class Authorizer {
         Optional<Decision> denial = Optional.empty();
         for (boolean hasGrant : List.of(true, false)) {
             for (User user : byGrant.get(hasGrant)) {
-                Optional<Decision> decision = policies.decide(principal.actingAs(List.of(user)), shared, action, scope);
+                Optional<Decision> decision = asked.decide(principal.actingAs(List.of(user)), shared, action, scope);
                 if (decision.isPresent() && !decision.get().allowed()) {
                     denial = decision;
                 } else if (hasGrant || (decision.isPresent() && !needsGrants)) {

@@ -16,6 +16,12 @@ public final class ConditionKeys {
     /** In a context, this prefix marks a condition key whose value nothing can tell. That differs from a key that a request lacks. */
     public static final String UNKNOWN = "unknown:";
 
+    /**
+     * A context with this key asks what the most favourable request would get. A condition on an unknown key then holds for an Allow and
+     * fails for a Deny. No context that decides about a real request has this key.
+     */
+    public static final String AT_BEST = "at-best";
+
     private ConditionKeys() {}
 
     /**

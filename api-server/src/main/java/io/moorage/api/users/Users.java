@@ -193,7 +193,8 @@ public interface Users {
                     : volume.equals(volumeName);
         }
 
-        private String keyPrefix() {
+        /** Returns the beginning that the covered keys share. */
+        public String keyPrefix() {
             if (prefix.endsWith("*")) {
                 return prefix.substring(0, prefix.length() - 1);
             }

@@ -5,6 +5,7 @@ import io.moorage.api.errors.Problem;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.api.security.ListingRights;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.FileOperations;
@@ -187,14 +188,33 @@ final class AuthorizedStore implements FileOperations {
 
     @Override
     public ListResponse list(String prefix, String delimiter, String startAfter, int limit, CallOptions call) {
-        ListResponse page = allowedBelow(Permission.LIST, prefix).list(prefix, delimiter, startAfter, limit, call);
+        new ListingRights(authorizer, volume, delimiter, limit).checkWhole(prefix);
+        return listChecked(prefix, delimiter, startAfter, limit, call);
+    }
+
+    /** Like {@link #list}, for a caller that has checked the right to see the names. */
+    ListResponse listChecked(String prefix, String delimiter, String startAfter, int limit, CallOptions call) {
+        ListResponse page = store.get().list(prefix, delimiter, startAfter, limit, call);
         return authorizer.allows(Permission.READ, Scope.below(volume, prefix))
                 ? page
                 : page.toBuilder()
                         .clearEntries()
                         .addAllEntries(page.getEntriesList().stream()
-                                .map(this::withoutDeniedMetadata)
+                                .map(this::asListed)
                                 .toList())
+                        .build();
+    }
+
+    /** A user whom only a policy or an ACL lets list learns no more about an unreadable file than S3 shows. */
+    private Entry asListed(Entry entry) {
+        Scope file = Scope.object(volume, entry.getKey(), () -> Optional.of(entry));
+        return authorizer.hasGrant(Permission.READ.access(), file) || authorizer.allows(Permission.READ, file)
+                ? withoutDeniedMetadata(entry)
+                : entry.toBuilder()
+                        .clearMetadata()
+                        .clearDigests()
+                        .clearContentType()
+                        .clearPosix()
                         .build();
     }
 

@@ -24,6 +24,15 @@ import java.util.Map;
 public record AuthorizedVolumes(VolumeAccess volumes) {
     /** Opens a volume as files. Missing volumes and missing rights are reported by its methods. */
     public FileOperations store(HttpExchange exchange, String volume) {
+        return authorizedStore(exchange, volume);
+    }
+
+    /** Opens a volume for one listing that leaves out what a policy denies. */
+    public VisibleListing visibleListing(HttpExchange exchange, String volume) {
+        return new VisibleListing(exchange.authorizer(), volume, authorizedStore(exchange, volume));
+    }
+
+    private AuthorizedStore authorizedStore(HttpExchange exchange, String volume) {
         return new AuthorizedStore(
                 exchange.authorizer(),
                 volume,

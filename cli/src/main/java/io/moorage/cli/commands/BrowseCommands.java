@@ -12,6 +12,7 @@ import io.moorage.cli.Units;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.protocol.ByteSize;
+import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
@@ -48,21 +49,41 @@ public final class BrowseCommands {
     private static void visit(
             Session session, RemoteFiles files, RemotePath path, boolean recursive, RemoteFiles.Visitor visitor)
             throws IOException {
-        Optional<FileInfo> file = path.isDirectory() ? Optional.empty() : files.find(path);
+        Optional<FileInfo> file = Optional.empty();
+        Optional<ApiException> refusal = Optional.empty();
+        try {
+            file = path.isDirectory() ? file : files.find(path);
+        } catch (ApiException e) {
+            // The rights for a directory need not cover all keys that begin with its name.
+            if (!e.code().equals("forbidden") || !path.mayBeDirectory()) {
+                throw e;
+            }
+            refusal = Optional.of(e);
+        }
         if (file.isPresent()) {
             visitor.visit(file.get());
             files.warnIfAlsoDirectory(path, session::warn);
             return;
         }
         boolean[] found = {false};
-        files.forEach(path, recursive, entry -> {
+        boolean[] omitted = {false};
+        RemoteFiles.Visitor below = entry -> {
             found[0] = true;
             // A directory that was created explicitly has an entry of its own.
             if (!entry.key().equals(path.directory().key())) {
                 visitor.visit(entry);
             }
-        });
-        if (!found[0] && !path.isVolume()) {
+        };
+        if (recursive) {
+            files.forEach(path, true, below);
+        } else {
+            files.forEachVisible(path, () -> omitted[0] = true, below);
+        }
+        if (omitted[0]) {
+            session.warn("some names in " + path.directory() + " are not shown, because a policy denies them");
+        } else if (!found[0] && refusal.isPresent()) {
+            throw refusal.get();
+        } else if (!found[0] && !path.isVolume()) {
             throw RemoteFiles.notFound(path);
         }
     }

@@ -208,7 +208,8 @@ public final class UserCommands extends CliCommand.Group {
             name = "can",
             description = {
                 "Tells whether a user may do something, and which rule decides it.",
-                "The exit code is 4 if not. Needs the cluster role Admin."
+                "The answer is yes, no, or partly: for some files, actions or requests only.",
+                "The exit code is 4 unless the answer is yes. Needs the cluster role Admin."
             })
     public static final class Can extends CliCommand {
         @Parameters(
@@ -224,7 +225,10 @@ public final class UserCommands extends CliCommand.Group {
                         "read, write (also deletes) or admin (creates and deletes the volume, and changes its settings)")
         private String action;
 
-        @Parameters(index = "2", paramLabel = "VOLUME:PATH", description = "file or key; 'VOLUME:' is all of it")
+        @Parameters(
+                index = "2",
+                paramLabel = "VOLUME:PATH",
+                description = "file, key or directory; 'VOLUME:' is all of it")
         private String path;
 
         @Override
@@ -238,7 +242,7 @@ public final class UserCommands extends CliCommand.Group {
             if (session.json()) {
                 session.printJson(answer);
             } else {
-                session.print((allowed ? "yes: " : "no: ") + answer.rule());
+                session.print((allowed ? "yes: " : answer.partly() ? "partly: " : "no: ") + answer.rule());
                 if (!answer.publicAccess().isEmpty()) {
                     session.print("The volume is public: " + answer.publicAccess());
                 }

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** Looks up files and directories in volumes. */
 public final class RemoteFiles {
@@ -171,8 +172,16 @@ public final class RemoteFiles {
     public void forEach(RemotePath directory, boolean recursive, Visitor visitor) throws IOException {
         FilesClient files = directory.files(api);
         String prefix = directory.directory().key();
-        for (Iterator<FileInfo> all = (recursive ? files.listAll(prefix) : files.list(prefix)).iterator();
-                all.hasNext(); ) {
+        visitAll(recursive ? files.listAll(prefix) : files.list(prefix), visitor);
+    }
+
+    /** Visits the entries of one directory that a policy does not hide. Only for showing them; see {@link FilesClient#listVisible}. */
+    public void forEachVisible(RemotePath directory, Runnable onOmission, Visitor visitor) throws IOException {
+        visitAll(directory.files(api).listVisible(directory.directory().key(), onOmission), visitor);
+    }
+
+    private static void visitAll(Stream<FileInfo> entries, Visitor visitor) throws IOException {
+        for (Iterator<FileInfo> all = entries.iterator(); all.hasNext(); ) {
             visitor.visit(all.next());
         }
     }

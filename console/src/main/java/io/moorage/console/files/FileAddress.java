@@ -2,6 +2,7 @@ package io.moorage.console.files;
 
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.api.security.SampleKeys;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.ShellLine;
 import io.moorage.console.web.Visit;
@@ -110,6 +111,12 @@ public record FileAddress(String volume, String path, String state) {
         return Href.bucket(volume) + "/" + PercentCoding.encodePath(path);
     }
 
+    /** Whether the user may upload into this directory. The rules may still refuse some names. */
+    public boolean takesUploadsOf(Visit visit) {
+        return withPath(SampleKeys.typicalIn(path)).isWritableFor(visit);
+    }
+
+    /** Whether the user may change this file, or this directory as a whole. */
     public boolean isWritableFor(Visit visit) {
         return isPresent() && visit.may(Permission.WRITE, scope());
     }

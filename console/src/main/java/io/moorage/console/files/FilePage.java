@@ -2,6 +2,7 @@ package io.moorage.console.files;
 
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.CapturedResponse;
+import io.moorage.api.s3.bucket.ObjectKeys;
 import io.moorage.api.s3.bucket.Tags;
 import io.moorage.console.files.ListedVersions.VersionRow;
 import io.moorage.console.volumes.VolumeFacts;
@@ -24,12 +25,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * A file: its preview, metadata, tags and versions.
  *
+ * @param volume null if only a policy or an ACL admits the user
  * @param facts null if the file is deleted, and only its versions are left
  * @param tags null in an earlier state, and if the user may not read them
  */
 @NullMarked
 public record FilePage(
-        VolumeInfo volume,
+        @Nullable VolumeInfo volume,
         FileAddress file,
         @Nullable FileFacts facts,
         Preview preview,
@@ -65,8 +67,13 @@ public record FilePage(
             visit.redirect(file.page());
             return;
         }
-        VolumeInfo volume = VolumeFacts.get(visit, file.volume());
-        List<VersionRow> versions = volume.keepsVersions() && file.isPresent() ? versions(visit, file) : List.of();
+        VolumeInfo volume = VolumeFacts.find(visit, file.volume()).orElse(null);
+        List<VersionRow> versions =
+                (volume == null || volume.keepsVersions()) && file.isPresent() ? versions(visit, file) : List.of();
+        if (volume == null && versions.stream().allMatch(version -> version.id().equals(ObjectKeys.NULL_VERSION))) {
+            // Without versioning, S3 lists the present file as its only version.
+            versions = List.of();
+        }
         FileFacts facts = versions.isEmpty()
                 ? FileFacts.get(visit, file)
                 : FileFacts.find(visit, file).orElse(null);

@@ -2,8 +2,10 @@ package io.moorage.console.files;
 
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.InternalRequest;
+import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.api.security.ListingRights;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.console.files.ListedVersions.VersionRow;
 import io.moorage.console.volumes.VolumeFacts;
@@ -33,22 +35,28 @@ import org.jspecify.annotations.Nullable;
 /**
  * A page of a directory. It costs the same however many entries the directory has.
  *
+ * @param volume null if only a policy or an ACL admits the user, who then may not see its settings
  * @param filter how the names begin
  * @param next key after which the next page begins; "" if this is the last one
- * @param isGrantsOnly whether the user may not list the directory, so that the rows are the parts that the user has grants for
+ * @param isGrantsOnly whether the user may not list the directory, so that the rows are the parts that the user has rights for
  * @param showsDeleted whether the rows include deleted files whose versions are kept
+ * @param hasOmitted whether rows are missing because a policy denies their names
  */
 @NullMarked
 public record FilesPage(
-        VolumeInfo volume,
+        @Nullable VolumeInfo volume,
         FileAddress directory,
         String filter,
         List<FileRow> rows,
         boolean isFirst,
         String next,
         boolean isGrantsOnly,
-        boolean showsDeleted) {
-    static final int PAGE_SIZE = 100;
+        boolean showsDeleted,
+        boolean hasOmitted) {
+    static final int PAGE_SIZE = Slice.SIZE;
+
+    private static final Permission LIST_VERSIONS =
+            new Permission("s3:ListBucketVersions", AccessGrant.Access.READ_ONLY);
 
     private static final Comparator<String> KEY_ORDER =
             Comparator.comparing(key -> key.getBytes(StandardCharsets.UTF_8), Arrays::compareUnsigned);
@@ -67,21 +75,20 @@ public record FilesPage(
     }
 
     /** The volumes, for a page that needs one. */
-    public record Chooser(String route, Slice<VolumeInfo> volumes) {}
+    public record Chooser(String route, Slice<VolumeInfo> volumes, Slice<String> admitting) {}
 
     public static void show(Visit visit) throws IOException {
         if (choosesVolume(visit, "files")) {
             return;
         }
         FileAddress directory = FileAddress.of(visit).asDirectory();
-        VolumeInfo volume = VolumeFacts.get(visit, directory.volume());
+        VolumeInfo volume = VolumeFacts.find(visit, directory.volume()).orElse(null);
         String filter = visit.param("filter");
         String prefix = directory.path() + filter;
-        List<FileRow> granted = visit.may(Permission.LIST, Scope.below(volume.name(), prefix))
-                ? List.of()
-                : granted(visit, directory, prefix);
+        List<FileRow> granted =
+                rights(visit, directory).mayBrowse(prefix) ? List.of() : granted(visit, directory, prefix);
         if (!granted.isEmpty()) {
-            visit.render("files", new FilesPage(volume, directory, filter, granted, true, "", true, false));
+            visit.render("files", new FilesPage(volume, directory, filter, granted, true, "", true, false, false));
             return;
         }
         FileListing listing = visit.api()
@@ -93,6 +100,8 @@ public record FilesPage(
                                         prefix,
                                         "startAfter",
                                         visit.param("after"),
+                                        "omitDenied",
+                                        "true",
                                         "limit",
                                         Integer.toString(PAGE_SIZE)),
                         FileListing.class);
@@ -108,14 +117,24 @@ public record FilesPage(
                 visit.param("after").isEmpty(),
                 listing.truncated() ? listing.next() : "",
                 false,
-                false);
+                false,
+                Boolean.TRUE.equals(listing.omitted()));
         visit.render(
                 "files",
-                page.offersDeleted() && visit.param("deleted").equals("true") ? page.withDeleted(visit) : page);
+                page.offersDeleted(visit) && visit.param("deleted").equals("true") ? page.withDeleted(visit) : page);
     }
 
-    public boolean offersDeleted() {
-        return volume.keepsVersions() && directory.isPresent() && !isGrantsOnly;
+    private static ListingRights rights(Visit visit, FileAddress directory) {
+        Authorizer authorizer = visit.exchange().authorizer();
+        return new ListingRights(
+                directory.isPresent() ? authorizer : authorizer.forEarlierStates(), directory.volume(), "/", PAGE_SIZE);
+    }
+
+    public boolean offersDeleted(Visit visit) {
+        boolean hasVersions = volume == null
+                ? visit.may(LIST_VERSIONS, Scope.bucket(directory.volume(), directory.path() + filter))
+                : volume.keepsVersions();
+        return hasVersions && directory.isPresent() && !isGrantsOnly;
     }
 
     /** Returns the URL of a page or an action that keeps the filter, and whether deleted files are shown. */
@@ -143,6 +162,11 @@ public record FilesPage(
                         row(directory, version.key(), 0, version.modifiedAt()).asDeleted());
             }
         }
+        // S3 also lists the names that a Deny hides.
+        ListingRights rights = rights(visit, directory);
+        boolean omitsDeleted = byKey.keySet()
+                .removeIf(key ->
+                        key.endsWith("/") ? rights.hidesFolder(key) : rights.hidesFile(directory.path() + filter, key));
         rows.forEach(row -> byKey.put(row.address().path(), row));
         String lastThatFits =
                 byKey.size() > PAGE_SIZE ? List.copyOf(byKey.keySet()).get(PAGE_SIZE - 1) : "";
@@ -154,7 +178,8 @@ public record FilesPage(
         List<FileRow> directoriesFirst = shown.values().stream()
                 .sorted(Comparator.comparing(row -> !row.address().isDirectory()))
                 .toList();
-        return new FilesPage(volume, directory, filter, directoriesFirst, isFirst, end, false, true);
+        return new FilesPage(
+                volume, directory, filter, directoriesFirst, isFirst, end, false, true, hasOmitted || omitsDeleted);
     }
 
     /** Answers with a list of volumes if the request names none. */
@@ -163,10 +188,18 @@ public record FilesPage(
             return false;
         }
         List<VolumeInfo> all = VolumeFacts.all(visit);
-        if (all.size() == 1) {
-            visit.redirect(Href.to(route, "volume", all.get(0).name()));
+        // Earlier states need a grant.
+        List<String> admitting = route.equals("files") ? VolumeFacts.admitting(visit) : List.of();
+        if (all.size() + admitting.size() == 1) {
+            visit.redirect(Href.to(
+                    route,
+                    "volume",
+                    all.isEmpty() ? admitting.get(0) : all.get(0).name()));
         } else {
-            visit.render("chooser", new Chooser(route, Slice.of(visit, all, VolumeInfo::name)));
+            visit.render(
+                    "chooser",
+                    new Chooser(
+                            route, Slice.of(visit, all, VolumeInfo::name), Slice.of(visit, admitting, name -> name)));
         }
         return true;
     }
@@ -176,13 +209,22 @@ public record FilesPage(
         return new FileRow(address, path.substring(directory.path().length()), address.page(), size, modifiedAt, false);
     }
 
-    /** Returns the ways into the parts below a prefix that the user has grants for. */
+    /** Returns the ways into the parts below a prefix that a grant or the policy opens to the user. */
     static List<FileRow> granted(Visit visit, FileAddress directory, String prefix) throws IOException {
-        List<String> parts = visit.principal()
+        ListingRights rights = rights(visit, directory);
+        List<AccessGrant> grants = visit.principal()
                 .grants()
                 .filter(grant -> grant.covers(directory.volume()))
-                .map(AccessGrant::prefix)
-                .filter(part -> !part.isEmpty() && part.startsWith(prefix))
+                .filter(grant -> !grant.prefix().isEmpty() && grant.prefix().startsWith(prefix))
+                .filter(grant -> !rights.deniesAll(grant.keyPrefix(), grant.keyPrefix()))
+                .toList();
+        List<String> parts = Stream.concat(
+                        grants.stream().map(AccessGrant::prefix),
+                        rights.entrances(prefix).stream()
+                                .filter(part -> grants.stream()
+                                        .map(AccessGrant::keyPrefix)
+                                        .noneMatch(part::equals))
+                                .map(part -> part.endsWith("/") ? part : part + "*"))
                 .distinct()
                 .sorted()
                 .toList();
@@ -213,7 +255,12 @@ public record FilesPage(
         FileAddress parent = FileAddress.of(visit);
         FileAddress folder =
                 parent.withPath(parent.path() + visit.required("name").replaceFirst("/?$", "/"));
-        visit.api().send("PUT", folder.rest());
+        // REST wants a grant for everything below the folder. S3 asks about its name, which a policy can allow.
+        visit.api()
+                .call(
+                        visit.may(Permission.WRITE, folder.scope())
+                                ? visit.api().request("PUT", folder.rest())
+                                : visit.api().request("PUT", folder.s3()).body(new byte[0]));
         return Outcome.done(
                 folder.page(),
                 "Folder " + Words.name(folder.name()) + " is created.",

@@ -57,7 +57,12 @@ public record TimePage(
             return;
         }
         FileAddress address = readable(visit, FileAddress.of(visit));
-        VolumeInfo volume = VolumeFacts.get(visit, address.volume());
+        VolumeInfo volume = VolumeFacts.find(visit, address.volume())
+                .orElseThrow(() -> new Problem(
+                        403,
+                        "forbidden",
+                        "earlier states need a grant for the volume '" + address.volume()
+                                + "'; ask an administrator for one"));
         List<SnapshotInfo> snapshots =
                 visit.api().items(Href.volume(volume.name()) + "/snapshots", SnapshotInfo.class).stream()
                         .sorted(Comparator.comparing(SnapshotInfo::createdAt).reversed())

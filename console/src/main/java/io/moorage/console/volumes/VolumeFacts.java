@@ -1,13 +1,17 @@
 package io.moorage.console.volumes;
 
+import io.moorage.api.security.ListingRights;
 import io.moorage.console.web.Href;
 import io.moorage.console.web.ShownState;
+import io.moorage.console.web.Slice;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
 import io.moorage.sdk.model.VolumeInfo;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** Fetches volumes, and puts what pages say about them into words. */
 @NullMarked
@@ -16,6 +20,16 @@ public final class VolumeFacts {
 
     public static VolumeInfo get(Visit visit, String name) throws IOException {
         return visit.api().get(Href.volume(name), VolumeInfo.class);
+    }
+
+    /** Returns empty if there is no such volume, or the user may not see its settings. A policy may still admit the user to its files. */
+    public static Optional<VolumeInfo> find(Visit visit, String name) throws IOException {
+        return visit.exchange().authorizer().sees(name) ? Optional.of(get(visit, name)) : Optional.empty();
+    }
+
+    /** Returns the volumes whose files the user may browse, although {@link #all} lacks them. */
+    public static List<String> admitting(Visit visit) {
+        return ListingRights.admittingVolumes(visit.exchange().authorizer(), Slice.SIZE);
     }
 
     public static List<VolumeInfo> all(Visit visit) throws IOException {
@@ -33,8 +47,11 @@ public final class VolumeFacts {
         return key == null ? ShownState.of() : ShownState.of(key.keySecret(), key.keyGeneration());
     }
 
-    /** Says what can bring back a file that is deleted now. */
-    public static String afterDeletion(VolumeInfo volume) {
+    /** Says what can bring back a file that is deleted now. The volume is null if the user may not see its settings. */
+    public static String afterDeletion(@Nullable VolumeInfo volume) {
+        if (volume == null) {
+            return "You cannot undo this. Ask an administrator whether the volume keeps deleted files.";
+        }
         if (volume.historyWindowSeconds() > 0) {
             return "The history window keeps deleted files for " + Words.span(volume.historyWindowSeconds())
                     + ", so you can restore them on the page Time.";

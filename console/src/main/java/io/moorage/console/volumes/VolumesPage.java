@@ -16,13 +16,20 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** The list of volumes: create, clone, delete, bring back. */
+/**
+ * The list of volumes: create, clone, delete, bring back.
+ *
+ * @param admitting the volumes of which the user sees only files
+ */
 @NullMarked
-public record VolumesPage(Slice<VolumeInfo> volumes, List<VolumeInfo> deleted) {
+public record VolumesPage(Slice<VolumeInfo> volumes, Slice<String> admitting, List<VolumeInfo> deleted) {
     public static void show(Visit visit) throws IOException {
         visit.render(
                 "volumes",
-                new VolumesPage(Slice.of(visit, VolumeFacts.all(visit), VolumeInfo::name), listDeleted(visit)));
+                new VolumesPage(
+                        Slice.of(visit, VolumeFacts.all(visit), VolumeInfo::name),
+                        Slice.of(visit, VolumeFacts.admitting(visit), name -> name),
+                        listDeleted(visit)));
     }
 
     private static List<VolumeInfo> listDeleted(Visit visit) throws IOException {

@@ -11,7 +11,13 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record Slice<T>(List<T> items, int total, String filter, boolean isFirst, String next) {
-    private static final int SIZE = 100;
+    /** The rows of a page. */
+    public static final int SIZE = 100;
+
+    /** Returns where the next page begins if it shows this list and another one. It skips no name of either. */
+    public String nextBeside(Slice<?> other) {
+        return next.isEmpty() || (!other.next.isEmpty() && other.next.compareTo(next) < 0) ? other.next : next;
+    }
 
     /** Selects by the parameters {@code filter}, a part of the name, and {@code after}. */
     public static <T> Slice<T> of(Visit visit, List<T> all, Function<T, String> name) {

@@ -1,5 +1,6 @@
 package io.moorage.sdk.model;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -76,8 +77,22 @@ public record UserInfo(
             @Omitted @Nullable RequestRates rateLimits,
             String credential) {}
 
-    /** Whether a user may do something, by which rule, and what opens the volume to everybody. */
-    public record Verdict(boolean allowed, String rule, String publicAccess) {}
+    /**
+     * Whether a user may do something, by which rule, and what opens the volume to everybody.
+     *
+     * @param allowed whether all of it is allowed, for every request
+     * @param partly whether only some of it is allowed, or only for some requests. The rule then says which
+     */
+    public record Verdict(
+            boolean allowed,
+            String rule,
+            String publicAccess,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean partly) {
+        /** For a plain yes or no. */
+        public Verdict(boolean allowed, String rule, String publicAccess) {
+            this(allowed, rule, publicAccess, false);
+        }
+    }
 
     /**
      * Returns a warning if deleting this user may let a person sign in again whom its suspension keeps out. Only the issuer knows the

@@ -3,6 +3,7 @@ package io.moorage.it.access;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessGrant.Access;
 import io.moorage.api.users.Users.ClusterRole;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -24,6 +25,7 @@ record DrawnRights(Optional<AccessGrant> grant, ClusterRole role, List<Statement
     record Statement(
             boolean allows, String principal, List<String> actions, List<String> resources, Condition condition) {}
 
+    private static final String NAMED = "'Principal': {'AWS': 'USER'}";
     private static final Condition ALWAYS = new Condition("", Needs.NOTHING);
 
     /** Each key has a condition that the scene's requests meet, and most have one that they do not meet. */
@@ -64,6 +66,59 @@ record DrawnRights(Optional<AccessGrant> grant, ClusterRole role, List<Statement
                 Stream.generate(() -> statement(random))
                         .limit(pick(random, List.of(0, 1, 1, 1, 2, 2, 3)))
                         .toList());
+    }
+
+    /** Draws statements that hide a folder or admit the user to one. Half of these users have no grant. */
+    static DrawnRights drawForFolders(SplittableRandom random, String volume) {
+        DrawnRights general = draw(random, volume);
+        List<Statement> statements = new ArrayList<>(
+                general.statements.stream().limit(random.nextInt(3) / 2).toList());
+        boolean hasGrant = random.nextBoolean();
+        statements.addAll(hasGrant ? List.of(folderDenial(random)) : admission(random));
+        if (random.nextInt(3) == 0) {
+            statements.addAll(hasGrant ? admission(random) : List.of(folderDenial(random)));
+        }
+        return new DrawnRights(
+                general.grant.filter(grant -> hasGrant), hasGrant ? general.role : ClusterRole.NONE, statements);
+    }
+
+    private static Statement folderDenial(SplittableRandom random) {
+        String objects = pick(random, List.of("/a/*", "/a/*", "/b/*", "/a/sub/*", "/a/kept*", "/*.txt"));
+        return switch (random.nextInt(6)) {
+            case 0 -> new Statement(false, NAMED, List.of("PutObject"), List.of(objects), sometimes(random));
+            case 1 -> new Statement(false, NAMED, List.of("DeleteObject"), List.of(objects), ALWAYS);
+            case 2 ->
+                new Statement(
+                        false,
+                        NAMED,
+                        List.of("ListBucket*"),
+                        List.of(""),
+                        condition("StringLike", "s3:prefix", "a/*", Needs.NOTHING));
+            default -> new Statement(false, NAMED, List.of("*"), List.of(objects), sometimes(random));
+        };
+    }
+
+    private static List<Statement> admission(SplittableRandom random) {
+        String folder = pick(random, List.of("", "a/", "a/sub/", "${aws:username}/"));
+        Condition listed = pick(
+                random,
+                List.of(
+                        sometimes(random),
+                        condition("StringLike", "s3:prefix", folder + "*", Needs.NOTHING),
+                        condition("StringEquals", "s3:prefix", folder, Needs.NOTHING),
+                        condition("StringEquals", "s3:delimiter", "/", Needs.NOTHING)));
+        return List.of(
+                new Statement(true, NAMED, List.of("ListBucket"), List.of(""), listed),
+                new Statement(
+                        true,
+                        NAMED,
+                        List.of(pick(random, List.of("GetObject", "*Object", "*"))),
+                        List.of("/" + folder + pick(random, List.of("*", "*", "*.txt"))),
+                        sometimes(random)));
+    }
+
+    private static Condition sometimes(SplittableRandom random) {
+        return random.nextInt(4) == 0 ? pick(random, CONDITIONS) : ALWAYS;
     }
 
     private static Statement statement(SplittableRandom random) {
@@ -120,6 +175,32 @@ record DrawnRights(Optional<AccessGrant> grant, ClusterRole role, List<Statement
     boolean hasDenyThat(Needs needs) {
         return statements.stream()
                 .anyMatch(each -> !each.allows() && each.condition().needs() == needs);
+    }
+
+    /** Whether a statement depends on something that only a request, or a single object, can tell. */
+    boolean dependsOnRequest() {
+        return statements.stream()
+                .map(Statement::condition)
+                .anyMatch(each -> each.needs() != Needs.NOTHING
+                        || each.json().contains("SecureTransport")
+                        || each.json().contains("signatureversion"));
+    }
+
+    /** Whether a Deny of all actions covers a name. S3 still lists that name, and the other APIs do not. */
+    boolean hides(String name) {
+        return statements.stream()
+                .anyMatch(each -> !each.allows()
+                        && each.actions().contains("*")
+                        && each.condition().equals(ALWAYS)
+                        && ("/" + name).matches(each.resources().get(0).replace("*", ".*")));
+    }
+
+    /** Whether a Deny of all actions could cover a key with a prefix, so that operations on all these keys may be refused. */
+    boolean mayHideSome(String prefix) {
+        return statements.stream()
+                .filter(each -> !each.allows() && each.actions().contains("*"))
+                .map(each -> each.resources().get(0).replaceAll("^/|\\*.*", ""))
+                .anyMatch(start -> start.startsWith(prefix) || prefix.startsWith(start));
     }
 
     /** Returns null if there is no statement. */

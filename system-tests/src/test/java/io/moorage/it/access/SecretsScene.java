@@ -71,12 +71,13 @@ final class SecretsScene implements AutoCloseable {
     final String user = volume;
     final String path = "/storage/volumes/" + volume;
     final List<Secret> secrets = new ArrayList<>();
-    final DrawnRights rights;
     final boolean isVersioned;
     final AccessKey key;
     final String authorization;
     final ConsoleAccessTest.Login login;
     final RestClient admin = new RestClient(S3Fixture.api().toString());
+
+    DrawnRights rights;
 
     /** What each receiver has got, by the name of its webhook. */
     final Map<String, String> received = new ConcurrentHashMap<>();
@@ -95,11 +96,11 @@ final class SecretsScene implements AutoCloseable {
 
     /**
      * With an issuer, REST and the console are used by a person who is also in a second group. That group has no rights, so it must change
-     * nothing. An Allow could give it some, so a scene with an Allow has no such person.
+     * nothing. An Allow could give it some, so a scene with an Allow has no such person. A negative seed draws rules about folders.
      */
     SecretsScene(long seed, Optional<StaffIssuer> issuer) throws Exception {
         random = new SplittableRandom(seed);
-        rights = DrawnRights.draw(random, volume);
+        rights = seed < 0 ? DrawnRights.drawForFolders(random, volume) : DrawnRights.draw(random, volume);
         isVersioned = random.nextBoolean();
         S3Fixture.volume(volume);
         change(volume, spec -> spec.mountable(true));
@@ -158,12 +159,18 @@ final class SecretsScene implements AutoCloseable {
         return receiver;
     }
 
-    /** Replaces the user's rights by the drawn ones, and writes the late files. */
-    void restrict() throws Exception {
+    /** Replaces the user's rights. */
+    void apply(DrawnRights drawn) {
+        rights = drawn;
         List<AccessGrant> grants = new ArrayList<>(rights.grant().stream().toList());
         grants.add(new AccessGrant(volume + "-*", "", Access.ADMIN));
         addUser(user, rights.role(), grants);
         change(volume, spec -> spec.policy(policy()));
+    }
+
+    /** Replaces the user's rights by the drawn ones, and writes the late files. */
+    void restrict() throws Exception {
+        apply(rights);
         for (String directory : DIRECTORIES) {
             // A change of this kind also names a key in the other directory.
             String source = name(other(directory), "late-source", Kind.NAME);

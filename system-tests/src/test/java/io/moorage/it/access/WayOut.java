@@ -76,6 +76,10 @@ record WayOut(String name, Reach reach, Access grant, String needs, String gives
             (s, d) -> s.get(s.path + "/files/" + s.kept(d)) + s.rest("HEAD", s.path + "/files/" + s.kept(d), "")),
         new WayOut("listing", Reach.DIRECTORY, READ, "N", "NC", "GET ~/files",
             (s, d) -> s.get(s.path + "/files?recursive=true&contents=true&prefix=" + d) + s.get(s.path + "/files?recursive=true")),
+        new WayOut("listing without denied names", Reach.DIRECTORY, READ, "N", "N", "",
+            (s, d) -> s.get(s.path + "/files?omitDenied=true&prefix=" + d) + s.get(s.path + "/files?omitDenied=true&limit=1&prefix=" + d)
+                + s.get(s.path + "/files?omitDenied=true&snapshot=s&prefix=" + d) + s.get(s.path + "/files?omitDenied=true&prefix=.snapshot/s/" + d)
+                + s.get(s.path + "/files?omitDenied=true&asOf=" + s.snapshotVersion + "&prefix=" + d)),
         new WayOut("snapshot", Reach.KEY, READ, "Cc", "c", "",
             (s, d) -> s.get(s.path + "/files/" + s.kept(d) + "?snapshot=s") + s.get(s.path + "/files/.snapshot/s/" + s.kept(d))),
         new WayOut("history", Reach.DIRECTORY, READ, "NnC", "nc", "",

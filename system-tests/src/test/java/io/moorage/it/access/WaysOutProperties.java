@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.Example;
@@ -25,7 +26,8 @@ import net.jqwik.api.lifecycle.BeforeContainer;
 
 /**
  * Compares every {@link WayOut} with the four plain reads of S3: GetObject and ListObjects, each also for versions. No way may give what
- * they deny, or withhold what they allow. The exceptions in {@link #mustWork} are those of docs/security.md.
+ * they deny, or withhold what they allow. The exceptions in {@link #mustWork} are those of docs/security.md. {@link ThreeAnswers}
+ * compares {@code moorage can} and the console's listing with S3.
  */
 class WaysOutProperties {
     /** Routes whose answers have no name or content that the request does not have. */
@@ -114,6 +116,35 @@ class WaysOutProperties {
         }
     }
 
+    /** These draw a hidden folder, for a user with a grant and for one whom only the policy admits. */
+    @Example
+    void rulesAboutFolders() throws Exception {
+        for (long seed : List.of(-7, -8)) {
+            everyWayOutAgreesWithThePlainReads(seed);
+        }
+    }
+
+    @Property(tries = 1, seed = "17", shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)
+    void canAndTheConsoleAgreeWithS3(@ForAll long seed) throws Exception {
+        SplittableRandom random = new SplittableRandom(seed);
+        try (SecretsScene scene = new SecretsScene(seed)) {
+            ThreeAnswers answers = new ThreeAnswers(scene);
+            List<String> faults = new ArrayList<>();
+            for (int i = 0; i < Integer.getInteger("moorage.test.policies", 10); i++) {
+                scene.apply(
+                        i % 5 == 0
+                                ? DrawnRights.draw(random, scene.volume)
+                                : DrawnRights.drawForFolders(random, scene.volume));
+                List<String> found = answers.compare();
+                if (!found.isEmpty()) {
+                    faults.add("\n%s, %s, policy %s: %s"
+                            .formatted(scene.rights.grant(), scene.rights.role(), scene.policy(), found));
+                }
+            }
+            assertThat(faults).as("seed %d", seed).isEmpty();
+        }
+    }
+
     private static boolean isAllowed(SecretsScene scene, Secret secret) throws Exception {
         String prefix = "prefix=" + secret.directory();
         return switch (secret.kind()) {
@@ -160,6 +191,7 @@ class WaysOutProperties {
     private static boolean mustWork(SecretsScene scene, Set<Secret> allowed, WayOut way, String prefix) {
         DrawnRights rights = scene.rights;
         boolean canDecide = !rights.hasDenyThat(Needs.OBJECT)
+                && !rights.mayHideSome(prefix)
                 && !(way.reach() == Reach.DELIVERY && rights.hasDenyThat(Needs.REQUEST));
         return (way.reach() == Reach.OBJECT || (canDecide && rights.grants(way.grant(), prefix)))
                 && scene.secrets.stream()

@@ -110,13 +110,19 @@ public final class BucketPolicy {
                     || conditions.stream().anyMatch(PolicyCondition::namesUsers);
         }
 
-        /** A condition that cannot be decided holds for Deny, and fails for Allow. */
+        /** A condition that cannot be decided holds for Deny, and fails for Allow, unless the request asks for the best case. */
         private boolean appliesToUser(PolicyRequest request, String user) {
             return principals.has(user, allows)
                     && actions.has(request.action().toLowerCase(Locale.ROOT), user)
                     && conditions.stream()
-                            .allMatch(condition ->
-                                    request.knows(condition.key()) ? condition.holds(request, user) : !allows);
+                            .allMatch(condition -> request.knows(condition.key())
+                                    ? condition.holds(request, user)
+                                    : allows == request.isAtBest());
+        }
+
+        private boolean appliesToAll(PolicyRequest request, String prefix) {
+            return appliesTo(
+                    request, user -> resources.hasAllWith(request.target().bucket() + "/" + prefix, user));
         }
 
         private boolean isPublic() {
@@ -185,23 +191,27 @@ public final class BucketPolicy {
     boolean allowsAll(PolicyRequest request, String prefix) {
         return !deniesSome(request, prefix)
                 && statements.stream()
-                        .anyMatch(statement -> statement.allows()
-                                && statement.appliesTo(
-                                        request,
-                                        user -> statement
-                                                .resources()
-                                                .hasAllWith(request.target().bucket() + "/" + prefix, user)));
+                        .anyMatch(statement -> statement.allows() && statement.appliesToAll(request, prefix));
+    }
+
+    /** Whether one statement denies the action for all keys with a prefix. The request's target is the bucket. */
+    public boolean deniesAll(PolicyRequest request, String prefix) {
+        return statements.stream()
+                .anyMatch(statement -> !statement.allows() && statement.appliesToAll(request, prefix));
     }
 
     /**
-     * Returns the condition keys for lack of which the policy denies a request; none if it denies the request anyway.
+     * Returns the condition keys for lack of which the policy denies a request, or allows it at best; none if it does so anyway.
      *
      * @param prefix of an operation on many keys
      */
-    public List<String> undecidedKeys(PolicyRequest request, Optional<String> prefix) {
+    public List<String> undecidedKeys(PolicyRequest request, Optional<String> prefix, boolean isAllowed) {
+        if (isAllowed && !request.isAtBest()) {
+            return List.of();
+        }
         List<List<String>> byStatement = prefix.map(keys -> denialsOfSome(request, keys))
-                .orElseGet(() ->
-                        statements.stream().filter(statement -> !statement.allows() && statement.appliesTo(request)))
+                .orElseGet(() -> statements.stream()
+                        .filter(statement -> statement.allows() == isAllowed && statement.appliesTo(request)))
                 .map(statement -> statement.conditions().stream()
                         .map(PolicyCondition::key)
                         .filter(key -> !request.knows(key))

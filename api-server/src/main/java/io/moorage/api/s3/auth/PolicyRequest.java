@@ -44,7 +44,14 @@ public record PolicyRequest(
     /** The condition keys that name a user. The context lacks them, because a person may have several users. */
     static final Set<String> USER_KEYS = Set.of("aws:username", "aws:userid", "aws:principalarn");
 
+    /** The condition keys that only listings have. */
+    static final Set<String> OF_LISTINGS = Set.of("s3:prefix", "s3:delimiter", "s3:max-keys");
+
     private static final String VERSION_ID = "s3:VersionId";
+
+    private static final Set<String> KEPT_FOR_JSON = Set.of("s3:TlsVersion", "s3:ResourceAccount");
+    private static final Set<String> KEPT_FOR_CONSOLE =
+            Set.of("s3:TlsVersion", "s3:ResourceAccount", "s3:authType", "s3:signatureversion");
 
     /** Separates the values of a key about tags, which cannot contain it. */
     private static final String TAG_SEPARATOR = "\n";
@@ -80,10 +87,20 @@ public record PolicyRequest(
     /** The request for a scope. A prefix stands for the bucket, with that s3:prefix. */
     public static PolicyRequest of(Principal principal, Map<String, String> conditions, String action, Scope scope) {
         Map<String, String> context = conditions;
-        if (scope.isPrefix() && !scope.key().isEmpty()) {
+        boolean hasPrefix = scope.isPrefix() && !scope.key().isEmpty();
+        // S3 ignores these parameters unless it lists, so a client could add them to meet a condition.
+        boolean hasIdleKeys =
+                !action.startsWith("s3:ListBucket") && OF_LISTINGS.stream().anyMatch(conditions::containsKey);
+        if (hasPrefix || hasIdleKeys || !scope.listingKeys().isEmpty()) {
             context = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
             context.putAll(conditions);
-            context.put("s3:prefix", scope.key());
+            if (hasIdleKeys) {
+                OF_LISTINGS.forEach(context::remove);
+            }
+            if (hasPrefix) {
+                context.put("s3:prefix", scope.key());
+            }
+            context.putAll(scope.listingKeys());
         }
         if (action.startsWith("s3:GetObjectVersion") && !context.containsKey(VERSION_ID)) {
             // An earlier state may hold any version.
@@ -111,7 +128,14 @@ public record PolicyRequest(
 
     /** Whether {@link #values} can tell the values of a condition key. */
     boolean knows(String key) {
-        return key.startsWith(EXISTING_TAG) ? objectTags != null : !context.containsKey(ConditionKeys.UNKNOWN + key);
+        return key.startsWith(EXISTING_TAG)
+                ? objectTags != null
+                : !context.containsKey(ConditionKeys.UNKNOWN + (key.startsWith(REQUEST_TAG) ? REQUEST_TAG_KEYS : key));
+    }
+
+    /** Whether an unknown key counts in favour of the principal; see {@link ConditionKeys#AT_BEST}. */
+    public boolean isAtBest() {
+        return context.containsKey(ConditionKeys.AT_BEST);
     }
 
     /** Returns an unknown condition key, which is given in lower case, as AWS spells it. */
@@ -161,6 +185,21 @@ public record PolicyRequest(
     }
 
     /**
+     * The condition keys of a question about all requests that a principal could send now. Those that a client chooses are unknown.
+     *
+     * @param isUpload whether the requests can have the options of an upload, such as encryption and tags
+     */
+    public static Map<String, String> conditionsOfAnyRequest(Principal principal, boolean isUpload) {
+        Map<String, String> context = ConditionKeys.withoutRequest(principal, Instant.now(), Optional.empty());
+        KEYS.stream()
+                .filter(key -> !context.containsKey(key) && !USER_KEYS.contains(key) && !OF_LISTINGS.contains(key))
+                .filter(key -> !key.equalsIgnoreCase(VERSION_ID))
+                .filter(key -> isUpload || !key.matches("s3:(x-amz-(?!content)|object-lock|requestobjecttag).*"))
+                .forEach(key -> context.putIfAbsent(ConditionKeys.UNKNOWN + key, ""));
+        return context;
+    }
+
+    /**
      * The condition keys of a request to the JSON APIs, with their values. It has none of S3's: a client could add headers
      * and parameters that these APIs ignore.
      *
@@ -169,9 +208,9 @@ public record PolicyRequest(
     public static Map<String, String> conditions(HttpExchange exchange, Principal principal, Optional<Headers> stored) {
         RequestHead head = RequestHead.of(exchange.context().req(), Instant.now());
         Map<String, String> context = conditions(head, exchange.client(), principal);
-        context.keySet()
-                .removeIf(key ->
-                        !key.startsWith("aws:") && !key.equals("s3:TlsVersion") && !key.equals("s3:ResourceAccount"));
+        // The console calls both APIs for one page, and must get the same answer from them.
+        Set<String> kept = principal.credential().startsWith(Principal.CONSOLE) ? KEPT_FOR_CONSOLE : KEPT_FOR_JSON;
+        context.keySet().removeIf(key -> !key.startsWith("aws:") && !kept.contains(key));
         stored.ifPresent(headers -> {
             optionsWithKeys(headers).forEach((header, value) -> context.put(keyOf(header), value));
             headers.first("x-amz-tagging").ifPresent(tags -> addTags(tags, context));

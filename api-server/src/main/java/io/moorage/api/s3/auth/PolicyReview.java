@@ -87,7 +87,6 @@ public final class PolicyReview {
 
     private static final Set<String> TIMES =
             Set.of("aws:currenttime", "aws:epochtime", "s3:object-lock-retain-until-date");
-    private static final Set<String> OF_LISTINGS = Set.of("s3:prefix", "s3:delimiter", "s3:max-keys");
 
     /** The actions whose resource is an object (Service authorization reference, "Actions defined by Amazon S3"). */
     private static final Pattern ON_OBJECT = Pattern.compile(
@@ -235,7 +234,7 @@ public final class PolicyReview {
                             + "; use one for their type");
         }
         if (needsMatch
-                && OF_LISTINGS.contains(key)
+                && PolicyRequest.OF_LISTINGS.contains(key)
                 && !statement.actions().isNegated()
                 && statement.actions().patterns().stream()
                         .flatMap(pattern -> named(pattern).stream())

@@ -1,9 +1,11 @@
 package io.moorage.api.s3.bucket;
 
 import io.moorage.api.s3.auth.BucketPolicy;
+import io.moorage.api.s3.auth.PolicyOutline;
 import io.moorage.api.s3.auth.PolicyRequest;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.security.Authorizer.Decision;
+import io.moorage.api.security.Authorizer.ObjectAcls;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.Authorizer.Scope;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -83,7 +86,7 @@ public final class BucketPolicies implements Policies {
                             policy -> prefix.isPresent()
                                     ? decideForAll(policy, request, prefix.get())
                                     : decideForOne(policy, request),
-                            policy -> policy.undecidedKeys(request, prefix))
+                            (policy, isAllowed) -> policy.undecidedKeys(request, prefix, isAllowed))
                     .filter(decision -> decision.allowed() ? !isShutOut : !mayRepair);
         });
     }
@@ -100,6 +103,61 @@ public final class BucketPolicies implements Policies {
             case DENY -> Optional.of(false);
             case NONE -> Optional.empty();
         };
+    }
+
+    @Override
+    public Optional<Decision> denyAll(
+            Principal principal, Supplier<Map<String, String>> conditions, String action, Scope scope) {
+        return registry.find(scope.volume())
+                .flatMap(bucket -> decide(
+                        bucket,
+                        policy -> {
+                            PolicyRequest request = PolicyRequest.of(principal, conditions.get(), action, scope);
+                            boolean denies = scope.isPrefix()
+                                    ? policy.deniesAll(request, scope.key())
+                                    : policy.decide(request) == BucketPolicy.Decision.DENY;
+                            return denies ? Optional.of(false) : Optional.empty();
+                        },
+                        (policy, isAllowed) -> List.of()));
+    }
+
+    @Override
+    public List<String> namedPrefixes(Principal principal, String volume) {
+        return outline(principal, volume).map(PolicyOutline::namedPrefixes).orElse(List.of());
+    }
+
+    @Override
+    public List<String> sampleKeys(Principal principal, String volume, List<String> prefixes) {
+        return outline(principal, volume)
+                .map(outline -> outline.sampleKeys(prefixes))
+                .orElse(List.of());
+    }
+
+    private Optional<PolicyOutline> outline(Principal principal, String volume) {
+        try {
+            return registry.find(volume)
+                    .flatMap(Bucket::policy)
+                    .map(policy -> new PolicyOutline(policy, volume, principal));
+        } catch (S3Exception e) {
+            // A policy that is not valid treats all keys alike.
+            return Optional.empty();
+        }
+    }
+
+    @Override
+    public List<String> volumesWithRules() {
+        return registry.all().stream()
+                .filter(bucket -> bucket.hasPolicy() || bucket.acls().isPresent())
+                .map(Bucket::name)
+                .toList();
+    }
+
+    @Override
+    public ObjectAcls objectAcls(String volume) {
+        return registry.find(volume)
+                .filter(bucket -> bucket.acls().isPresent())
+                .map(bucket -> hasPublicObjects(bucket) ? ObjectAcls.EVERYBODY : ObjectAcls.NAMED_USERS)
+                .orElse(ObjectAcls.NOBODY);
     }
 
     @Override
@@ -192,7 +250,7 @@ public final class BucketPolicies implements Policies {
         return registry.find(volume)
                 .map(bucket -> {
                     List<String> causes = new ArrayList<>();
-                    if (decide(bucket, policy -> Optional.of(policy.isPublic()), policy -> List.of())
+                    if (decide(bucket, policy -> Optional.of(policy.isPublic()), (policy, isAllowed) -> List.of())
                             .filter(Decision::allowed)
                             .isPresent()) {
                         causes.add("its policy");
@@ -210,23 +268,23 @@ public final class BucketPolicies implements Policies {
 
     /**
      * @param isAllowed empty if the policy says nothing
-     * @param undecidedKeys of a denial
+     * @param undecidedKeys given whether the policy allows
      */
     private static Optional<Decision> decide(
             Bucket bucket,
             Function<BucketPolicy, Optional<Boolean>> isAllowed,
-            Function<BucketPolicy, List<String>> undecidedKeys) {
+            BiFunction<BucketPolicy, Boolean, List<String>> undecidedKeys) {
         String rule = "policy of volume " + bucket.name();
         try {
             return bucket.policy()
                     .flatMap(policy -> isAllowed.apply(policy).map(allowed -> {
-                        List<String> keys = allowed ? List.of() : undecidedKeys.apply(policy);
+                        List<String> keys = undecidedKeys.apply(policy, allowed);
                         return new Decision(
                                 allowed,
                                 keys.isEmpty()
                                         ? rule
-                                        : rule + ", whose Deny depends on " + String.join(" and ", keys)
-                                                + ", which cannot be known here");
+                                        : rule + ", whose " + (allowed ? "Allow" : "Deny") + " depends on "
+                                                + String.join(" and ", keys) + ", which cannot be known here");
                     }));
         } catch (S3Exception e) {
             return Optional.of(new Decision(false, rule + ", which is not valid: " + e.getMessage()));

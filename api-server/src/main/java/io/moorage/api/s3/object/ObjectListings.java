@@ -94,7 +94,7 @@ public final class ObjectListings {
         CallOptions call = bucket.options();
         if (call.asOfVersion() != 0) {
             return SnapshotPath.of(parameters.prefix(), call)
-                    .list(store, parameters.delimiter(), after, parameters.max());
+                    .list(store::list, parameters.delimiter(), after, parameters.max());
         }
         ListResponse page = store.list(parameters.prefix(), parameters.delimiter(), after, parameters.max(), call);
         boolean showsSnapshots = SnapshotPath.listsNames(parameters.prefix(), parameters.delimiter())
