@@ -49,7 +49,8 @@ public final class CommandWarmup {
         Files.delete(tree.resolve("file-2"));
         Files.writeString(tree.resolve("file-4"), "changed");
         commands.run("sync", "--delete", tree.toString(), VOLUME + ":");
-        commands.run("sync", "--delete", VOLUME + ":", directory.resolve("fetched").toString());
+        commands.run(
+                "sync", "--delete", VOLUME + ":", directory.resolve("fetched").toString());
         commands.run("ls", "-l", VOLUME + ":");
         commands.run("stat", VOLUME + ":file-0", "--json");
         commands.run("cat", VOLUME + ":file-1");

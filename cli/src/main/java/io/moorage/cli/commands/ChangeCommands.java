@@ -126,7 +126,8 @@ public final class ChangeCommands {
             }
         }
 
-        private ExitCode removeSelected(List<RemotePath> paths, TransferRun.Choices choices, long max) throws IOException {
+        private ExitCode removeSelected(List<RemotePath> paths, TransferRun.Choices choices, long max)
+                throws IOException {
             try (TransferRun run = new TransferRun(session, "rm", "removed", choices)) {
                 session.interruption()
                         .leaves(() -> "removed "
@@ -160,7 +161,8 @@ public final class ChangeCommands {
                         .map(top -> TreeSync.ofRemoval(run, top, below -> isExcluded(top.child(below), paths, choices)))
                         .toList();
                 TreeSync.runAll(run, trees, () -> {
-                    long inTrees = trees.stream().mapToLong(TreeSync::plannedDeletions).sum();
+                    long inTrees =
+                            trees.stream().mapToLong(TreeSync::plannedDeletions).sum();
                     PlanCheck.checkCount(inTrees + files.size(), max, String.join(", ", places));
                     files.forEach(file -> removeFile(run, file));
                 });
@@ -173,7 +175,8 @@ public final class ChangeCommands {
         }
 
         private static boolean mayExist(TransferRun run, RemotePath file) {
-            return !TargetChecks.holds(() -> new RemoteFiles(run.api()).find(file).isEmpty());
+            return !TargetChecks.holds(
+                    () -> new RemoteFiles(run.api()).find(file).isEmpty());
         }
 
         private static boolean isIn(RemotePath entry, RemotePath directory) {

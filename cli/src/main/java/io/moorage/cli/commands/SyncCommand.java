@@ -72,8 +72,7 @@ public final class SyncCommand extends CliCommand {
             throw Failure.usage((allowEmptySource ? "--allow-empty-source" : "--max-delete")
                     + " applies to --delete; add that, or omit it");
         }
-        TreeSync.Deletion deletion =
-                new TreeSync.Deletion(delete, allowEmptySource, PlanCheck.maxDeletions(maxDelete));
+        TreeSync.Deletion deletion = new TreeSync.Deletion(delete, allowEmptySource, PlanCheck.maxDeletions(maxDelete));
         RemotePath from = isRemote(source) ? RemotePath.parseSource(source, session) : null;
         RemotePath to = isRemote(target) ? RemotePath.parse(target).directory() : null;
         if (from == null && to == null) {
