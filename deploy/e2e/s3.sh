@@ -68,6 +68,15 @@ wait_for 60 "the object is public" answers site/page 200
 if s3 photos/bulk/large --head >/dev/null 2>&1; then die "the grant Owner reads the bucket of another user"; fi
 equal "MinIO's probe" "$(anonymous minio/health/ready --output /dev/null --write-out '%{http_code}')" 200
 
+step "two rotations leave the imported key working"
+for rotation in 1 2; do
+  k annotate --overwrite storageuser app "moorage.io/rotate=$rotation" >/dev/null
+  is_rotated() { is "$(get storageuser/app '{.status.rotation}')" "$rotation"; }
+  wait_for 60 "the keys are rotated" is_rotated
+done
+equal "the earlier keys" "$(get storageuser/app '{.status.earlierKeys[*].accessKeyId}')" app
+is_readable || die "the second rotation has ended the first key"
+
 step "virtual-host addressing is refused until its domain is set, and then has a certificate"
 hosted() { # KEY CURL-OPTIONS...
   k exec client -- curl --silent --show-error --cacert /credentials/ca.crt --aws-sigv4 aws:amz:us-east-1:s3 --user app:secret-from-minio \
@@ -93,4 +102,10 @@ cluster | sed 's/^  api:$/&\n    s3: {blockPublicAccess: true}/' | k apply --fil
 await_api
 wait_for "$patience" "the object can be read" is_readable
 answers site/page 403 || die "the object is still public"
+
+step "a revocation ends all former keys"
+k annotate --overwrite storageuser app moorage.io/rotate=revoke-3 >/dev/null
+is_refused() { is "$(s3 site/page --output /dev/null --write-out '%{http_code}' 2>/dev/null)" 403; }
+wait_for 60 "the first key is refused" is_refused
+equal "former keys in the Secret" "$(k get secret app --output json | jq '[.data | keys[] | select(startswith("former"))] | length')" 0
 summary

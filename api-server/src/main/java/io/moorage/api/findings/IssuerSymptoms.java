@@ -28,6 +28,9 @@ public final class IssuerSymptoms {
     /** An issuer that is known to be down must not slow every survey. */
     private static final Duration WAIT_AFTER_FAILURE = Duration.ofMillis(500);
 
+    private static final Symptom SILENT =
+            FindingKind.STATE_UNKNOWN.of("an OpenID Connect issuer has not answered yet, so people may be unable to sign in");
+
     private final TokenVerifier tokens;
     private final Users users;
     private final Map<OidcIssuer, BoundedQuery<Optional<Symptom>>> issuers = new ConcurrentHashMap<>();
@@ -72,10 +75,13 @@ public final class IssuerSymptoms {
             queries.add(issuers.computeIfAbsent(each, issuer -> query(host(issuer), () -> tokens.probe(issuer))));
         }
         queries.forEach(query -> query.renew(hasFailed(query) ? FAILURE_MAX_AGE : SUCCESS_MAX_AGE));
-        return queries.stream()
-                .flatMap(query -> query.await(hasFailed(query) ? WAIT_AFTER_FAILURE : FIRST_WAIT).stream())
-                .flatMap(Optional::stream)
-                .toList();
+        List<Symptom> found = new ArrayList<>();
+        for (BoundedQuery<Optional<Symptom>> query : queries) {
+            query.await(hasFailed(query) ? WAIT_AFTER_FAILURE : FIRST_WAIT)
+                    .orElseGet(() -> query.equals(kubernetes) ? Optional.empty() : Optional.of(SILENT))
+                    .ifPresent(found::add);
+        }
+        return found;
     }
 
     private static boolean hasFailed(BoundedQuery<Optional<Symptom>> query) {

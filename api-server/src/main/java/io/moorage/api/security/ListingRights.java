@@ -68,7 +68,7 @@ public final class ListingRights {
     }
 
     private void check(String prefix, boolean isLikeS3) {
-        authorizer.check(Permission.LIST, isLikeS3 ? inS3(prefix) : Scope.below(volume, prefix));
+        authorizer.check(Permission.LIST, isLikeS3 || isDeniedByS3(prefix) ? inS3(prefix) : Scope.below(volume, prefix));
     }
 
     /** Whether {@link #checkVisible} would pass. */
@@ -86,7 +86,7 @@ public final class ListingRights {
     /** Whether a Deny closes a folder, and everything in it. A folder for which the principal merely lacks a right stays visible, as in S3. */
     public boolean hidesFolder(String folder) {
         return !mayBrowse(folder)
-                && (deniesAll(folder, folder) || authorizer.isForbidden(Permission.LIST, inS3(folder)))
+                && (deniesAll(folder, folder) || isDeniedByS3(folder))
                 && entrances(folder).isEmpty();
     }
 
@@ -108,7 +108,11 @@ public final class ListingRights {
     }
 
     private boolean hasGrantForAll(String prefix) {
-        return authorizer.allows(Permission.LIST, Scope.below(volume, prefix));
+        return authorizer.allows(Permission.LIST, Scope.below(volume, prefix)) && !isDeniedByS3(prefix);
+    }
+
+    private boolean isDeniedByS3(String prefix) {
+        return authorizer.isForbidden(Permission.LIST, inS3(prefix));
     }
 
     private boolean isListedByS3(String prefix) {

@@ -67,7 +67,7 @@ public final class VisibleListing {
                 after = endOfDeniedRun(rights, prefix, after);
             }
         }
-        if (hasMore && shown.isEmpty() && hasOmitted && mayHideFiles) {
+        if (hasMore && shown.isEmpty() && hasOmitted) {
             // The only possible continuation would be a denied name.
             throw new Problem(
                     403,
