@@ -134,6 +134,18 @@ class HiddenFoldersTest {
     }
 
     @Test
+    void aDenyOfTheRootsListingHoldsForAGrant() throws Exception {
+        admin.write(volume + ":team/menu", "soup");
+        RestClient member = new RestClient(url, TestUsers.basic(addUser(volume)));
+        String listing = "/storage/volumes/" + volume + "/files?prefix=";
+        setPolicy(statement("Deny", "ListBucket", "", "'StringEquals': {'s3:prefix': ''}"));
+
+        RestClient.assertStatus(member.send("GET", listing, null), 403);
+        RestClient.assertStatus(member.send("GET", listing + "&recursive=true", null), 403);
+        RestClient.assertStatus(member.send("GET", listing + "team/", null), 200);
+    }
+
+    @Test
     void homeByPolicyWorksWithoutAGrant() throws Exception {
         String own = user + "/";
         admin.write(volume + ":" + own + "letters/invoice", "mine");
