@@ -28,8 +28,8 @@ public final class IssuerSymptoms {
     /** An issuer that is known to be down must not slow every survey. */
     private static final Duration WAIT_AFTER_FAILURE = Duration.ofMillis(500);
 
-    private static final Symptom SILENT =
-            FindingKind.STATE_UNKNOWN.of("an OpenID Connect issuer has not answered yet, so people may be unable to sign in");
+    private static final Symptom SILENT = FindingKind.STATE_UNKNOWN.of(
+            "an OpenID Connect issuer has not answered yet, so people may be unable to sign in");
 
     private final TokenVerifier tokens;
     private final Users users;

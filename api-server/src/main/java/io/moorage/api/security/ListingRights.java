@@ -68,7 +68,8 @@ public final class ListingRights {
     }
 
     private void check(String prefix, boolean isLikeS3) {
-        authorizer.check(Permission.LIST, isLikeS3 || isDeniedByS3(prefix) ? inS3(prefix) : Scope.below(volume, prefix));
+        authorizer.check(
+                Permission.LIST, isLikeS3 || isDeniedByS3(prefix) ? inS3(prefix) : Scope.below(volume, prefix));
     }
 
     /** Whether {@link #checkVisible} would pass. */
