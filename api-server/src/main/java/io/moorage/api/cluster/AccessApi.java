@@ -79,7 +79,7 @@ public record AccessApi(
                 policies,
                 volume,
                 permission -> permission.equals(Permission.WRITE) ? ofUploads : ofOthers,
-                snapshot.isPresent() && action.equals("read"));
+                (snapshot.isPresent() || SnapshotPath.isReserved(key)) && action.equals("read"));
         return switch (action) {
             case "read" -> review.read(path);
             case "write" -> review.write(path);

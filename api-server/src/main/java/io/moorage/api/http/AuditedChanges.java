@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import com.google.common.collect.Sets;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
@@ -11,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Describes a change of settings for the audit log, as {@code {"clusterRole": {"from": "Viewer", "to": "Admin"}}}. The names of nested
- * fields are joined by dots. "from" is missing if the former value is not known, and null stands for a field that is not set.
+ * fields are joined by dots. "from" is missing if the former value is not known, and null stands for a field that is not set. A long
+ * list has "removed" and "added" instead.
  *
  * <p>Only numbers, switches and the fields in {@link #PLAIN} show their values. All others show "...", so a new field is safe by default.
  * URLs hold tokens, a policy may hold a secret Referer, and the prefix of a rule may be a name in an encrypted volume.
@@ -36,6 +38,7 @@ final class AuditedChanges {
             "versioning",
             "historyWindow",
             "role",
+            "retention",
             "deletionPolicy",
             "cloneFrom.volume",
             "cloneFrom.snapshot",
@@ -103,10 +106,26 @@ final class AuditedChanges {
             }
         }
         ObjectNode change = changes.putObject(path);
+        if (before.isArray() && after.isArray() && (isLong(before) || isLong(after))) {
+            // The cut could hide the difference.
+            change.set("removed", shown(path, without(before, after)));
+            change.set("added", shown(path, without(after, before)));
+            return;
+        }
         if (knowsFormer) {
             change.set("from", shown(path, before));
         }
         change.set("to", shown(path, after));
+    }
+
+    private static boolean isLong(JsonNode value) {
+        return value.toString().length() > MAX_VALUE_CHARS;
+    }
+
+    private static JsonNode without(JsonNode list, JsonNode others) {
+        return HttpExchange.JSON
+                .createArrayNode()
+                .addAll(Sets.difference(Sets.newLinkedHashSet(list), Sets.newHashSet(others)));
     }
 
     /** Nodes of the same number differ by their Java type. A request removes a limit by 0, and an answer omits such a limit. */

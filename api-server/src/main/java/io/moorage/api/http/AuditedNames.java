@@ -23,6 +23,9 @@ record AuditedNames(Predicate<String> isEncrypted) {
 
     private static final Pattern SEGMENT = Pattern.compile("/([-a-z0-9.]+)");
 
+    /** Routes whose last parameter is a name that is not encrypted. */
+    private static final Pattern WITHOUT_KEYS = Pattern.compile(".*/(snapshots|webhooks|cursors)/\\{name}");
+
     /** As in /storage/volumes/NAME. */
     private static final int MAX_VOLUME_DEPTH = 3;
 
@@ -47,6 +50,12 @@ record AuditedNames(Predicate<String> isEncrypted) {
         String scope = exchange.authorizer().lastScope();
         if (!details.resource.isEmpty()) {
             return details.resource;
+        }
+        if (!details.key.isEmpty()
+                && !details.target.isEmpty()
+                && exchange.authorizer().lastDecision().allowed()) {
+            // The last decision of S3's copy is about its source.
+            return shown(details.target);
         }
         if (!scope.isEmpty() && !scope.equals(CLUSTER)) {
             return shown(scope);
@@ -100,7 +109,7 @@ record AuditedNames(Predicate<String> isEncrypted) {
             return withoutKey(context);
         }
         String volume = parameters(exchange).get("volume");
-        return volume != null && isEncrypted.test(volume)
+        return volume != null && isEncrypted.test(volume) && !WITHOUT_KEYS.matcher(route).matches()
                 ? route.replace("{volume}", volume).replace("*", "...")
                 : context.req().getRequestURI();
     }

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 
 /** The audit log has the true operation and outcome of a change. {@code ApiServerTest} has the outcomes of reads. */
@@ -83,8 +84,10 @@ class AuditTest {
                     .sourceKey("d/b")
                     .destinationBucket("audit")
                     .destinationKey("d/c"));
+            s3.putObject(b -> b.bucket("audit").key("d/e").acl("private"), RequestBody.empty());
         }
-        awaitLine("CopyObject", "'source':'audit:d/b','target':'audit:d/c'");
+        awaitLine("CopyObject", "'resource':'audit:d/c'", "'source':'audit:d/b','target':'audit:d/c'");
+        awaitLine("PutObject", "'resource':'audit:d/e'", "'options':'aclPrivate'");
         assertStatus(rest.send("DELETE", FILES + "d/?recursive", null), 200);
         awaitLine("DELETE", "'options':'recursive'");
     }

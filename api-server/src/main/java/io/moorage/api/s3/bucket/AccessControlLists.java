@@ -102,6 +102,9 @@ public final class AccessControlLists {
 
     /** @param object empty: the request creates it */
     private void admit(S3Exchange exchange, Bucket bucket, Acl acl, Optional<Entry> object) {
+        exchange.http()
+                .audit()
+                .addOption(acl.isPublic() ? "aclPublic" : acl.others().isEmpty() ? "aclPrivate" : "aclShared");
         checkSettings(exchange, bucket, acl);
         if (acl.others().isEmpty()) {
             return;

@@ -112,6 +112,9 @@ public final class ObjectSettings {
         Optional<ObjectRetention> retention = ObjectRetention.read(body(exchange));
         boolean bypassGovernance = Authorization.bypassesGovernance(exchange);
         StoredObject object = ObjectLookup.find(exchange, bucket);
+        exchange.http()
+                .audit()
+                .setChanges(audited(ObjectRetention.of(object.entry().getLock())), audited(retention));
         ObjectRetention.checkChange(
                 ObjectRetention.of(object.entry().getLock()), retention, Instant.now(), bypassGovernance);
         bucket.store()
@@ -123,6 +126,12 @@ public final class ObjectSettings {
                         bypassGovernance,
                         bucket.options());
         exchange.respond(200);
+    }
+
+    private static Map<String, String> audited(Optional<ObjectRetention> retention) {
+        return retention
+                .map(set -> Map.of("retention", set.mode() + " until " + set.until()))
+                .orElse(Map.of());
     }
 
     public void getLegalHold(S3Exchange exchange, Bucket bucket) {
