@@ -27,6 +27,7 @@ import io.fabric8.kubernetes.client.dsl.NonDeletingOperation;
 import io.fabric8.kubernetes.client.dsl.RollableScalableResource;
 import io.moorage.admin.audit.ExtentAudit;
 import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.cluster.ClusterSnapshot;
@@ -471,10 +472,19 @@ class StorageClusterReconcilerTest {
                 assertThat(moved.readyToUse()).isTrue();
             });
             // Audits without any grace free nothing that the volume needs.
-            ClusterSnapshot cluster = new ClusterSnapshot(nodes.client().admin().describe(PATIENCE));
             ExtentAudit audit = new ExtentAudit(nodes.client(), Duration.ZERO, true);
-            audit.audit(cluster, former.group());
-            assertThat(audit.audit(cluster, GroupId.parse(status.group())))
+            // An audit asks only the leaders of its snapshot, and the operator may just be moving one.
+            ExtentAudit.Findings found = await().atMost(PATIENCE)
+                    .ignoreException(MoorageException.class)
+                    .until(
+                            () -> {
+                                ClusterSnapshot cluster = new ClusterSnapshot(
+                                        nodes.client().admin().describe(PATIENCE));
+                                audit.audit(cluster, former.group());
+                                return audit.audit(cluster, GroupId.parse(status.group()));
+                            },
+                            Objects::nonNull);
+            assertThat(found)
                     .extracting(ExtentAudit.Findings::extents, ExtentAudit.Findings::lost)
                     .containsExactly(3L, 0L);
             assertThat(TestFiles.get(files, "shared", call)).isEqualTo(large);
