@@ -1,5 +1,6 @@
 package io.moorage.operator.common;
 
+import com.google.common.base.Strings;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.EventBuilder;
 import io.fabric8.kubernetes.api.model.HasMetadata;
@@ -82,6 +83,7 @@ public final class EventRecorder {
     private void remember(HasMetadata about, String cluster, Reason reason, String message) {
         stopped.fail(
                 about.getMetadata().getNamespace() + "/" + cluster,
+                about instanceof StorageCluster ? Strings.nullToEmpty(about.getMetadata().getUid()) : "",
                 reason,
                 about.getMetadata().getName(),
                 truncate(Reasons.withoutClasses(message), MAX_MESSAGE),
@@ -93,6 +95,7 @@ public final class EventRecorder {
         return stopped.problems(
                 cluster.getMetadata().getNamespace() + "/"
                         + cluster.getMetadata().getName(),
+                Strings.nullToEmpty(cluster.getMetadata().getUid()),
                 clock.instant());
     }
 

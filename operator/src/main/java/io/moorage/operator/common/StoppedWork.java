@@ -24,16 +24,16 @@ final class StoppedWork {
 
     private static final int MAX_REMEMBERED = 10_000;
 
-    private record Step(String cluster, Reason reason, String resource) {}
+    private record Step(String cluster, String clusterUid, Reason reason, String resource) {}
 
     private record Failures(Instant first, Instant last, String message) {}
 
     private final Map<Step, Failures> failing = new LinkedHashMap<>();
 
-    /** The cluster is NAMESPACE/NAME. */
-    synchronized void fail(String cluster, Reason reason, String resource, String message, Instant now) {
+    /** The cluster is NAMESPACE/NAME. Its UID is "" for a step of a volume, which outlives a cluster that is recreated. */
+    synchronized void fail(String cluster, String clusterUid, Reason reason, String resource, String message, Instant now) {
         forgetOld(now);
-        Step step = new Step(cluster, reason, resource);
+        Step step = new Step(cluster, clusterUid, reason, resource);
         Failures former = failing.get(step);
         if (former != null || failing.size() < MAX_REMEMBERED) {
             failing.put(step, new Failures(former == null ? now : former.first(), now, message));
@@ -41,11 +41,12 @@ final class StoppedWork {
     }
 
     /** Returns the oldest problem for each reason. */
-    synchronized List<FurtherProblem> problems(String cluster, Instant now) {
+    synchronized List<FurtherProblem> problems(String cluster, String clusterUid, Instant now) {
         forgetOld(now);
         Map<Reason, FurtherProblem> byReason = new EnumMap<>(Reason.class);
         failing.forEach((step, failures) -> {
             if (step.cluster().equals(cluster)
+                    && (step.clusterUid().isEmpty() || step.clusterUid().equals(clusterUid))
                     && !failures.first().plus(PATIENCE).isAfter(failures.last())) {
                 byReason.putIfAbsent(
                         step.reason(), new FurtherProblem(step.reason().toString(), failures.message()));

@@ -93,6 +93,9 @@ class DiskGrowthTest {
         assertThat(events.stoppedWork(cluster))
                 .extracting(FurtherProblem::reason)
                 .containsExactly("DisksCannotGrow");
+        StorageCluster recreated = new StorageCluster();
+        recreated.setMetadata(cluster.getMetadata().edit().withUid("another").build());
+        assertThat(events.stoppedWork(recreated)).isEmpty();
         now = now.plusSeconds(91);
         step(10, 1);
         assertThat(events.stoppedWork(cluster)).isEmpty();
