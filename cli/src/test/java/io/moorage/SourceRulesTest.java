@@ -32,6 +32,7 @@ class SourceRulesTest {
 
     /** These read the texts of libraries, services or the operating system, which have no codes. */
     private static final Set<String> OF_OTHERS = Set.of(
+            "AuditFileSymptoms",
             "BucketRefusals",
             "CsiCalls",
             "Disk",

@@ -171,12 +171,7 @@ public final class StatusCommand extends CliCommand {
         Stream.concat(report.checks().stream(), jobs.running().stream())
                 .forEach(work -> session.print("Running: " + work));
         report.publicVolumes().forEach((volume, why) -> session.print("Public: " + volume + ", " + why));
-        // An API server of an earlier release does not report them as findings.
-        report.ruleWarnings().stream()
-                .filter(warning -> report.findings() == null
-                        || report.findings().stream()
-                                .noneMatch(each -> each.message().contains(warning)))
-                .forEach(warning -> session.print("Check " + warning));
+        report.ruleWarnings().forEach(warning -> session.print("Check " + warning));
         if (report.findings() == null) {
             printWithoutFindings(report, jobs);
         } else {
