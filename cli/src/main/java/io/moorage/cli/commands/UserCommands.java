@@ -168,17 +168,16 @@ public final class UserCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            List<UserInfo> users = session.client().users().list();
+            List<UserInfo> users = force ? List.of() : session.client().users().list();
             Optional<String> warning = users.stream()
                     .filter(user -> user.name().equals(name))
                     .findFirst()
                     .flatMap(user -> user.findDeletionWarning(users));
-            if (warning.isPresent() && !force) {
+            if (warning.isPresent()) {
                 throw Failure.of(
                         ExitCode.CONFLICT,
                         "nothing was deleted: " + warning.get() + "; keep the user, or delete it with --force");
             }
-            warning.ifPresent(session::warn);
             session.client().users().delete(name);
             session.printAnswer(new Result(name, true), "user " + name + " is deleted");
             return ExitCode.DONE;

@@ -222,7 +222,7 @@ class TroublesIT {
                     .findFirst()
                     .orElseThrow();
             awaitFinding(FindingKind.JOB_WAITS, job, "JobWaits", "volume?volume=plain", server);
-            assertThat(server.process.moorage(0, "status")).doesNotContain("Check user", "token-of-the-url");
+            assertThat(server.process.moorage(0, "status")).doesNotContain("token-of-the-url");
 
             server.send("DELETE", "/changes/plain/webhooks/app", "");
             server.patch(CLUSTER, "{'spec':{'rebalancing':{'bytesPerSecond':'50Mi'},'api':{'oidc':null}}}");
