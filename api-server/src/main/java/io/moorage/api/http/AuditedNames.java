@@ -109,7 +109,9 @@ record AuditedNames(Predicate<String> isEncrypted) {
             return withoutKey(context);
         }
         String volume = parameters(exchange).get("volume");
-        return volume != null && isEncrypted.test(volume) && !WITHOUT_KEYS.matcher(route).matches()
+        return volume != null
+                        && isEncrypted.test(volume)
+                        && !WITHOUT_KEYS.matcher(route).matches()
                 ? route.replace("{volume}", volume).replace("*", "...")
                 : context.req().getRequestURI();
     }

@@ -11,8 +11,9 @@ import org.junit.jupiter.api.Test;
 class AuditedChangesTest {
     @Test
     void aChangeAtTheEndOfALongListIsShown() {
-        List<String> before =
-                IntStream.range(0, 200).mapToObj(i -> "volume-" + i + ":ReadOnly").toList();
+        List<String> before = IntStream.range(0, 200)
+                .mapToObj(i -> "volume-" + i + ":ReadOnly")
+                .toList();
         List<String> after = new ArrayList<>(before);
         after.set(199, "*:Admin");
 

@@ -83,7 +83,9 @@ public final class EventRecorder {
     private void remember(HasMetadata about, String cluster, Reason reason, String message) {
         stopped.fail(
                 about.getMetadata().getNamespace() + "/" + cluster,
-                about instanceof StorageCluster ? Strings.nullToEmpty(about.getMetadata().getUid()) : "",
+                about instanceof StorageCluster
+                        ? Strings.nullToEmpty(about.getMetadata().getUid())
+                        : "",
                 reason,
                 about.getMetadata().getName(),
                 truncate(Reasons.withoutClasses(message), MAX_MESSAGE),

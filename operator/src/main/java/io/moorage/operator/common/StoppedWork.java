@@ -31,7 +31,8 @@ final class StoppedWork {
     private final Map<Step, Failures> failing = new LinkedHashMap<>();
 
     /** The cluster is NAMESPACE/NAME. Its UID is "" for a step of a volume, which outlives a cluster that is recreated. */
-    synchronized void fail(String cluster, String clusterUid, Reason reason, String resource, String message, Instant now) {
+    synchronized void fail(
+            String cluster, String clusterUid, Reason reason, String resource, String message, Instant now) {
         forgetOld(now);
         Step step = new Step(cluster, clusterUid, reason, resource);
         Failures former = failing.get(step);
