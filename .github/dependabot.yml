@@ -15,6 +15,10 @@ updates:
     groups:
       actions:
         patterns: ["*"]
+  - package-ecosystem: gomod
+    directory: /bench/comparison/s3load
+    schedule: {interval: monthly}
+    cooldown: {default-days: 7}
   - package-ecosystem: pip
     directories: [/docs, /release]
     schedule: {interval: monthly}

@@ -2,7 +2,7 @@
 """Compares Moorage with SeaweedFS, MinIO, Garage, etcd and nginx, or with another Moorage, by turns on this machine.
 
 Prints tables in Markdown, and its progress to standard error. Ends with status 1 if a request has failed.
-Needs Linux and Python 3.10. docs/development/measure-speed.md describes the method, and how to install wrk and the other stores.
+Needs Linux and Python 3.10. docs/development/measure-speed.md describes the method, and how to install wrk, Go and the other stores.
 """
 
 import argparse
@@ -23,6 +23,7 @@ from comparison.rows import GIB, KIB, MIB, ROWS, Amounts, size_text
 from comparison.schedule import COLD, WARM, Plan, Run
 from comparison.single import SINGLE_PEERS, Serve
 from comparison.store import PORTS_PER_STORE, Store, find_program
+from comparison.turn import build_s3load
 
 CHECKOUT = Path(__file__).resolve().parent.parent
 CLUSTERS = ("moorage", *PEERS)
@@ -89,13 +90,13 @@ def parse_options() -> argparse.Namespace:
     add("--cgroup", type=Path, metavar="DIR", help="control group for serve, such as one with a memory limit")
     add("--rows", type=names(rows), default=usual, help=f"of {', '.join(rows)} (default: all but {rare})")
     add("--phases", type=names((COLD, WARM)), default="cold,warm", help="(default: %(default)s)")
-    add("--seconds", type=number(float, 0.1, 600), default=2, help="length of a turn (default: %(default)s)")
+    add("--seconds", type=number(float, 0.1, 600), default=2, help="length of a turn, unless its row needs more (default: %(default)s)")
     add("--turns", type=number(int, 1, 100), default=3, help="warm turns of each row (default: %(default)s)")
     add("--warmup", type=number(float, 0, 3600), default=120, help="seconds for each Moorage (default: %(default)s)")
     add("--idle", type=number(float, 0, 3600), default=0, help="seconds until the memory is measured once more")
     add("--small-set", type=size, default="32MiB", help="working set that fits in caches (default: %(default)s)")
     add("--large-set", type=size, default="1GiB", help="working set that does not (default: %(default)s)")
-    add("--turn-bytes", type=size, default="128MiB", help="a turn writes at most this (default: %(default)s)")
+    add("--turn-bytes", type=size, default="128MiB", help="a turn writes at most this, or 30 objects of a mix (default: %(default)s)")
     add("--moorage", type=launcher, default=str(CHECKOUT), metavar="PATH", help="installation (default: this checkout)")
     add("--other", type=launcher, metavar="PATH", help="a second installation to compare with")
     for option, whose in (("--env", "the first Moorage, and of serve"), ("--other-env", "the second, by default the same build")):
@@ -140,11 +141,10 @@ def choose_stores(options: argparse.Namespace, plan: Plan, work: Path) -> list[S
             stores.append(PEERS[name](*place(), options.tools))
         elif name in SINGLE_PEERS:
             stores.append(SINGLE_PEERS[name](*place(), options.tools))
-    rows = [row for row in plan.rows if WARM in plan.phases or not row.large_set]
-    stores = [store for store in stores if any(map(store.supports, rows))]
+    stores = [store for store in stores if any(plan.measures(store, row) for row in plan.rows)]
     if not stores:
         raise BenchError(
-            "nothing to measure: etcd has only key rows, nginx only get rows, and large sets are only warm"
+            "nothing to measure: etcd has only key rows, nginx only get rows, and the rows *-large and list-100k are only warm"
         )
     return stores
 
@@ -175,8 +175,10 @@ def compare(options: argparse.Namespace, work: Path) -> int:
     amounts = Amounts(options.small_set, options.large_set, options.turn_bytes)
     plan = Plan(rows, amounts, options.phases, options.seconds, options.turns, options.warmup, options.idle)
     stores = choose_stores(options, plan, work)
-    run = Run(plan, stores, find_program("wrk", options.tools))
+    wrk = find_program("wrk", options.tools)
     require_room(plan, stores, work)
+    needs_s3load = any(row.needs_s3load and plan.measures(store, row) for row in rows for store in stores)
+    run = Run(plan, stores, wrk, build_s3load(options.tools, work) if needs_s3load else None)
     try:
         run.execute()
     except (BenchError, OSError) as error:

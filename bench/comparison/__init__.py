@@ -1,7 +1,7 @@
 """The parts of bench/compare.py. docs/development/measure-speed.md describes the method.
 
-Start reading at `schedule`, which decides what runs when. `rows` lists the workloads, `turn` runs one of them with wrk,
-and `report` prints the tables. `store` is the base of `moorage` and `peers`, which start the servers.
+Start reading at `schedule`, which decides what runs when. `rows` lists the workloads, `turn` runs one of them with wrk or
+`s3load`, and `report` prints the tables. `store` is the base of `moorage` and `peers`, which start the servers.
 """
 
 

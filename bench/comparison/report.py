@@ -30,8 +30,9 @@ class Report:
         first, *others = (store.name for store in self._stores)
         cores, plan = len(os.sched_getaffinity(0)), self._plan
         memories = ["memory then", "after the rows", *([f"{plan.idle_seconds:g} s later"] if plan.idle_seconds else [])]
+        longer = "".join(f", {row.least_seconds:g} s for {row.name}" for row in plan.rows if row.least_seconds > plan.seconds)
         parts = [
-            f"{cores} cores; turns of {plan.seconds:g} s. Cold is the first turn; warm is the median of {plan.turns}.",
+            f"{cores} cores; turns of {plan.seconds:g} s{longer}. Cold is the first turn; warm is the median of {plan.turns}.",
             _table(["store", "version", "ready after", *memories, "what it does"], self._descriptions()),
         ]
         if others:
@@ -39,7 +40,7 @@ class Report:
                 f"The rate of {first} as a multiple of each store's, and in brackets its CPU per operation likewise:",
                 _table(["row", "", f"{first}, ops/s", *others], self._summary()),
             ]
-        figures = ["ops/s", "MiB/s", "p99, ms", "CPU, ms", "CPU of wrk, ms", "cache hits"]
+        figures = ["ops/s", "MiB/s", "p99, ms", "CPU, ms", "CPU of the client, ms", "cache hits"]
         ratios = ["rate ratio (range)", "p99 ratio", "CPU ratio"]
         parts.append(_table(["row", "", "store", *figures, *ratios], self._details()))
         if by_process:
@@ -102,7 +103,7 @@ class Report:
 
 
 def _figures(row: Row, turns: list[Turn]) -> list[str]:
-    throughput = _middle([turn.rate * row.size / MIB for turn in turns]) if row.size >= MIB else ""
+    throughput = _middle([turn.rate * row.bytes_per_operation() / MIB for turn in turns]) if row.size >= MIB else ""
     shares = [turn.hit_share for turn in turns if turn.hit_share is not None]
     hits = f"{median(shares):.1%}" if shares else ""
     return [_median(turns, RATE), throughput, *(_median(turns, figure) for figure in (P99, CPU, CLIENT_CPU)), hits]

@@ -11,6 +11,10 @@ GIB = 1 << 30
 MAX_PUTS_PER_TURN = 20_000
 # Bounds the time to store a small working set. It is also the length of a listing's page.
 MAX_SMALL_SET = 1000
+# A mixed row deals its operations in decks, as s3load/mix.go defines them.
+DECK_SIZE, GETS_PER_DECK, PUTS_PER_DECK = 20, 9, 3
+# --turn-bytes does not end a mixed turn before this many decks, which give each client about ten operations.
+MIN_DECK_LIMIT = 10
 
 
 class Api(Enum):
@@ -22,6 +26,8 @@ class Operation(Enum):
     PUT = "PUT"
     GET = "GET"
     LIST = "list"
+    LIST_ALL = "list-all"
+    MIXED = "mixed"
 
 
 @dataclass(frozen=True)
@@ -42,6 +48,19 @@ class Row:
     clients: int
     large_set: bool = False
     by_default: bool = True
+    # The number of entries in the working set, if no option changes it.
+    fixed_set: int | None = None
+    # The least length of a turn, whatever --seconds says.
+    least_seconds: float = 0
+
+    @property
+    def needs_s3load(self) -> bool:
+        return self.operation in (Operation.LIST_ALL, Operation.MIXED)
+
+    @property
+    def only_warm(self) -> bool:
+        """Whether storing the working set takes longer than a store stays cold. A mixed row is run cold even so, as warp runs it."""
+        return self.operation is Operation.LIST_ALL or (self.large_set and self.operation is not Operation.MIXED)
 
     def entries(self, amounts: Amounts) -> int:
         """Returns how many entries a turn writes at most, or how many it reads in a cycle."""
@@ -49,21 +68,43 @@ class Row:
             return max(1, min(MAX_PUTS_PER_TURN, amounts.per_turn // self.size))
         if self.operation is Operation.LIST:
             return MAX_SMALL_SET
+        if self.fixed_set:
+            return self.fixed_set
         if self.large_set:
             return max(1, amounts.large_set // self.size)
         return max(1, min(MAX_SMALL_SET, amounts.small_set // self.size))
 
     def numbers(self, amounts: Amounts) -> range:
         """Returns the entries of the working set. A large set begins after the small one, which a cache may hold."""
+        if self.operation is Operation.MIXED:
+            # Each client has a spare object, so that DELETE finds one before the first PUT has ended.
+            return range(self.entries(amounts) + self.clients)
         first = replace(self, large_set=False).entries(amounts) if self.large_set else 0
         return range(first, first + self.entries(amounts))
+
+    def deck_limit(self, amounts: Amounts) -> int:
+        """Returns how many decks a turn of a mixed row deals at most."""
+        return max(MIN_DECK_LIMIT, amounts.per_turn // (PUTS_PER_DECK * self.size))
+
+    def most_entries(self, amounts: Amounts, turns: int) -> int:
+        """Returns how many entries the row writes at most. Deleted ones count, because stores free their space later."""
+        if self.operation is Operation.PUT:
+            return turns * self.entries(amounts)
+        puts_per_turn = PUTS_PER_DECK * self.deck_limit(amounts) if self.operation is Operation.MIXED else 0
+        return self.numbers(amounts).stop + turns * puts_per_turn
+
+    def bytes_per_operation(self) -> float:
+        """Returns the mean length of the content that an operation sends or receives."""
+        return self.size * ((GETS_PER_DECK + PUTS_PER_DECK) / DECK_SIZE if self.operation is Operation.MIXED else 1)
 
     def title(self, amounts: Amounts) -> str:
         if self.operation is Operation.LIST:
             return f"list {MAX_SMALL_SET} objects × {self.clients}"
+        if self.operation is Operation.LIST_ALL:
+            return f"list {self.entries(amounts):,} objects × {self.clients}, per object"
         noun = "key of " if self.api is Api.KEYS else ""
         title = f"{self.operation.value} {noun}{size_text(self.size)} × {self.clients}"
-        if self.operation is Operation.GET:
+        if self.operation in (Operation.GET, Operation.MIXED):
             title += f", set of {size_text(self.entries(amounts) * self.size)}"
         return title
 
@@ -93,4 +134,8 @@ ROWS = (
     Row("key-put-1", Api.KEYS, Operation.PUT, 100, 1),
     Row("key-get", Api.KEYS, Operation.GET, 100, 64),
     Row("key-get-1", Api.KEYS, Operation.GET, 100, 1),
+    # Each of these needs a size that no other row has, because entries of one size share their keys.
+    Row("mixed-10m", Api.OBJECTS, Operation.MIXED, 10 * MIB, 20, large_set=True, least_seconds=8),
+    Row("mixed-64k", Api.OBJECTS, Operation.MIXED, 64 * KIB, 20, fixed_set=2500, least_seconds=3),
+    Row("list-100k", Api.OBJECTS, Operation.LIST_ALL, KIB, 4, fixed_set=100_000, least_seconds=3),
 )

@@ -8,9 +8,9 @@ from collections import Counter, defaultdict
 from dataclasses import dataclass, field, replace
 
 from .request import Request
-from .rows import MAX_SMALL_SET, Amounts, Operation, Row
+from .rows import DECK_SIZE, MAX_SMALL_SET, Amounts, Operation, Row
 from .store import Store
-from .turn import Turn, run_turn
+from .turn import Turn, run_s3load_turn, run_turn
 
 COLD = "cold"
 WARM = "warm"
@@ -32,18 +32,22 @@ class Plan:
     warmup_seconds: float
     idle_seconds: float = 0
 
+    def turn_seconds(self, row: Row) -> float:
+        return max(self.seconds, row.least_seconds)
+
+    def measures(self, store: Store, row: Row) -> bool:
+        return store.supports(row) and (WARM in self.phases or not row.only_warm)
+
     def warmup_rounds(self, store: Store) -> int:
         if WARM not in self.phases or not store.needs_warmup:
             return 0
-        return math.ceil(self.warmup_seconds / (self.seconds * len(self.rows)))
+        return math.ceil(self.warmup_seconds / math.fsum(map(self.turn_seconds, self.rows)))
 
     def most_bytes(self, store: Store) -> int:
         """Returns an upper bound of the content that the run leaves on the store's disks."""
         rounds = (COLD in self.phases) + (WARM in self.phases) * self.turns + self.warmup_rounds(store)
         return store.copies * sum(
-            row.numbers(self.amounts).stop * row.size * (rounds if row.operation is Operation.PUT else 1)
-            for row in self.rows
-            if store.supports(row)
+            row.most_entries(self.amounts, rounds) * row.size for row in self.rows if self.measures(store, row)
         )
 
 
@@ -66,24 +70,26 @@ class Results:
 class Run:
     """Entries of one size are numbered. Puts add the next numbers, and the working sets are the first ones."""
 
-    def __init__(self, plan: Plan, stores: list[Store], wrk: str) -> None:
+    def __init__(self, plan: Plan, stores: list[Store], wrk: str, s3load: str | None) -> None:
         self.results = Results()
         self._plan = plan
         self._stores = stores
         self._wrk = wrk
+        self._s3load = s3load
         self._began = time.monotonic()
         self._stored: Counter[tuple[Store, int]] = Counter()
         # Requests that are signed, in the order in which they are sent next.
         self._puts: dict[tuple[Store, int], list[Request]] = defaultdict(list)
         self._reads: dict[tuple[Store, Row], list[Request]] = {}
+        # Each turn of a mixed row continues the sequence of operations.
+        self._mixed_operations: Counter[tuple[Store, Row]] = Counter()
 
     def execute(self) -> None:
         plan = self._plan
         for store in self._stores:
             self._start(store)
         if COLD in plan.phases:
-            # Storing a large set takes longer than a store stays cold.
-            self._round(COLD, 0, [row for row in plan.rows if not row.large_set], self._stores)
+            self._round(COLD, 0, [row for row in plan.rows if not row.only_warm], self._stores)
         if WARM in plan.phases:
             for number in range(max(map(plan.warmup_rounds, self._stores))):
                 self._round(WARMUP, number, plan.rows, [store for store in self._stores if store.needs_warmup])
@@ -118,7 +124,11 @@ class Run:
             order = able[first:] + able[:first]
             for store in reversed(order) if number % 2 else order:
                 if row.operation is Operation.PUT:
-                    turn = self._write(store, row, row.entries(self._plan.amounts), self._plan.seconds)
+                    turn = self._write(store, row, row.entries(self._plan.amounts), self._plan.turn_seconds(row))
+                elif row.operation is Operation.MIXED:
+                    turn = self._mix(store, row)
+                elif row.operation is Operation.LIST_ALL:
+                    turn = self._run_s3load(store, row)
                 else:
                     turn = self._read(store, row)
                 self.results.turns[phase, row, store].append(turn)
@@ -153,13 +163,33 @@ class Run:
         answer_bytes = MAX_SMALL_SET * len(f"<Key>{_key(row, 0)}</Key>") if is_listing else store.answer_bytes(row.size)
         if row.large_set:
             store.occupy_cache()
-        turn = run_turn(self._wrk, store, reads, row.clients, self._plan.seconds, UNLIMITED, answer_bytes)
+        turn = run_turn(self._wrk, store, reads, row.clients, self._plan.turn_seconds(row), UNLIMITED, answer_bytes)
         if row.large_set and not turn.failure and turn.hit_share and turn.hit_share > MAX_HIT_SHARE:
             turn = replace(turn, failure=f"the cache has served {turn.hit_share:.0%} of the bytes; raise --large-set")
         # The next turn continues the cycle. Otherwise short turns would read only the start of a large set.
         position = turn.sent % len(reads)
         self._reads[store, row] = reads[position:] + reads[:position]
         return turn
+
+    def _mix(self, store: Store, row: Row) -> Turn:
+        amounts, earlier = self._plan.amounts, self._mixed_operations[store, row]
+        spare = len(row.numbers(amounts)) - row.entries(amounts)
+        turn = self._run_s3load(store, row, spare=spare, earlier=earlier, limit=DECK_SIZE * row.deck_limit(amounts))
+        self._mixed_operations[store, row] += turn.sent
+        return turn
+
+    def _run_s3load(self, store: Store, row: Row, **more_flags: int) -> Turn:
+        assert self._s3load
+        flags: dict[str, str | int] = {
+            "load": row.operation.value,
+            "prefix": f"{row.size}/",
+            "objects": row.entries(self._plan.amounts),
+            "size": row.size,
+            "clients": row.clients,
+            "length": f"{self._plan.turn_seconds(row):g}s",
+            **more_flags,
+        }
+        return run_s3load_turn(self._s3load, store, flags, writes=row.operation is Operation.MIXED)
 
     def _note(self, what: str, turn: Turn) -> None:
         if turn.failure:

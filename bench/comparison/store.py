@@ -73,6 +73,10 @@ class Store(ABC):
     def listing(self, prefix: str) -> Request:
         raise NotImplementedError
 
+    def s3_access(self) -> tuple[int, str, str]:
+        """Returns the port, the access key and the secret key for an S3 library."""
+        raise NotImplementedError
+
     def answer_bytes(self, size: int) -> int:
         """Returns the least length of an answer that holds an entry of this size."""
         return size
@@ -200,9 +204,11 @@ class S3Store(Store):
     """A store whose `start` ends with `connect`."""
 
     _signer: Presigner
+    _access: tuple[int, str, str]
 
     def connect(self, port: int, access_key: str, secret_key: str, *, create_bucket: bool) -> None:
         self._signer = Presigner(port, access_key, secret_key)
+        self._access = (port, access_key, secret_key)
         if create_bucket:
             self.retry(self._ensure_bucket)
         self.retry(self.put(Api.OBJECTS, "ready", 1).send)
@@ -224,3 +230,6 @@ class S3Store(Store):
 
     def listing(self, prefix: str) -> Request:
         return self._signer.request("GET", f"/{BUCKET}", f"list-type=2&max-keys={MAX_SMALL_SET}&prefix={prefix}%2F")
+
+    def s3_access(self) -> tuple[int, str, str]:
+        return self._access

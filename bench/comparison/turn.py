@@ -1,19 +1,23 @@
-"""One turn: wrk sends prepared requests to one store, while the others are idle."""
+"""One turn: wrk or s3load sends requests to one store, while the others are idle."""
 
 import contextlib
+import json
 import math
 import os
+import shutil
 import signal
 import subprocess
 import time
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
 from . import BenchError
-from .request import HOST, TIMEOUT_SECONDS, Request
-from .store import Store
+from .request import HOST, REGION, TIMEOUT_SECONDS, Request
+from .store import BUCKET, Store
 
 SCRIPT = Path(__file__).with_name("turn.lua")
+S3LOAD_SOURCE = Path(__file__).with_name("s3load")
 # After a turn, a store counts as idle when it uses less than this share of a core. The wait for that is bounded.
 IDLE_CORES = 0.35
 IDLE_STEP_SECONDS = 0.1
@@ -58,15 +62,7 @@ def run_turn(
     options = ["-t1", f"-c{clients}", f"-d{math.ceil(seconds) + TIMEOUT_SECONDS}", f"--timeout={TIMEOUT_SECONDS}"]
     arguments = [str(value) for value in (file, clients, seconds, limit, requests[0].payload, answer_bytes)]
     command = [wrk, *options, "-s", str(SCRIPT), f"http://{HOST}:{requests[0].port}", "--", *arguments]
-    read_traffic = store.cache_traffic if settle else lambda: (0.0, 0.0)
-    traffic_before = read_traffic()
-    before = store.cpu_seconds()
-    summary = _run_wrk(command)
-    after = _await_idle(store) if settle else store.cpu_seconds()
-    hits, misses = (now - then for now, then in zip(read_traffic(), traffic_before, strict=True))
-    if settle and requests[0].method != "GET":
-        # Unsynced writes would reach the disk in another store's turn.
-        os.sync()
+    summary, cpu, hit_share = _measure(store, lambda: _run_wrk(command), settle=settle, writes=requests[0].method != "GET")
 
     *numbers, first_wrong = summary.split("\t")
     sent, answered, received, wrong, socket_errors, elapsed, client_cpu, p99_us = map(float, numbers)
@@ -77,9 +73,53 @@ def run_turn(
         failure = f"{answered:.0f} of {sent:.0f} requests were answered; {socket_errors:.0f} socket errors or time-outs"
     elif received < sent * answer_bytes:
         failure = f"{sent:.0f} answers had {received:.0f} bytes instead of {sent * answer_bytes:.0f}"
-    cpu = {name: after[name] - before[name] for name in after}
-    hit_share = hits / (hits + misses) if hits + misses else None
     return Turn(int(sent), elapsed, p99_us / 1000, cpu, client_cpu, failure, hit_share)
+
+
+def build_s3load(tools: Path | None, directory: Path) -> str:
+    """Builds the client that uses minio-go into the directory, and returns its path."""
+    go = (tools and shutil.which("go", path=tools.absolute() / "bin")) or shutil.which("go")
+    if not go:
+        raise BenchError(
+            "the rows mixed-* and list-100k need go, which is neither in --tools nor on the PATH; "
+            "install it as docs/development/measure-speed.md says, or choose other --rows"
+        )
+    program = str(directory / "s3load")
+    _run([go, "build", "-C", str(S3LOAD_SOURCE), "-buildvcs=false", "-o", program])
+    return program
+
+
+def run_s3load_turn(s3load: str, store: Store, flags: dict[str, str | int], *, writes: bool) -> Turn:
+    """As `run_turn`, but through minio-go. s3load/main.go describes the flags."""
+    port, access_key, secret_key = store.s3_access()
+    flags = {"endpoint": f"{HOST}:{port}", "region": REGION, "bucket": BUCKET, "timeout": f"{TIMEOUT_SECONDS}s", **flags}
+    command = [s3load, *(f"-{name}={value}" for name, value in flags.items())]
+    environment = {"AWS_ACCESS_KEY_ID": access_key, "AWS_SECRET_ACCESS_KEY": secret_key}
+    printed, cpu, hit_share = _measure(store, lambda: _run(command, environment), settle=True, writes=writes)
+    summary = json.loads(printed)
+    return Turn(summary["count"], summary["seconds"], summary["p99_ms"], cpu, summary["cpu_seconds"], summary["failure"], hit_share)
+
+
+def _measure(store: Store, client: Callable[[], str], *, settle: bool, writes: bool) -> tuple[str, dict[str, float], float | None]:
+    """Runs a client. Returns its summary, the CPU time of each process of the store, and the hit share of the store's cache."""
+    read_traffic = store.cache_traffic if settle else lambda: (0.0, 0.0)
+    traffic_before = read_traffic()
+    before = store.cpu_seconds()
+    summary = client()
+    after = _await_idle(store) if settle else store.cpu_seconds()
+    hits, misses = (now - then for now, then in zip(read_traffic(), traffic_before, strict=True))
+    if settle and writes:
+        # Unsynced writes would reach the disk in another store's turn.
+        os.sync()
+    cpu = {name: after[name] - before[name] for name in after}
+    return summary, cpu, hits / (hits + misses) if hits + misses else None
+
+
+def _run(command: list[str], environment: dict[str, str] | None = None) -> str:
+    done = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise BenchError(f"{Path(command[0]).name} ended with status {done.returncode}: {done.stderr.strip()[-1000:]}")
+    return done.stdout
 
 
 def _run_wrk(command: list[str]) -> str:
