@@ -67,7 +67,12 @@ public final class EventRecorder {
     /** Records a warning about a step that each round tries again, and that no condition shows. See {@link StoppedWork}. */
     public void stopped(StorageCluster cluster, Reason reason, String message) {
         warning(cluster, reason, message);
-        remember(cluster, cluster.getMetadata().getName(), reason, message);
+        remember(
+                cluster,
+                cluster.getMetadata().getName(),
+                Strings.nullToEmpty(cluster.getMetadata().getUid()),
+                reason,
+                message);
     }
 
     /** Like {@link #stopped(StorageCluster, Reason, String)}, for a step of a volume. */
@@ -76,19 +81,18 @@ public final class EventRecorder {
         remember(
                 volume,
                 volume.getSpec().clusterRef().name(),
+                "",
                 reason,
                 "Volume " + volume.getMetadata().getName() + ": " + message);
     }
 
-    private void remember(HasMetadata about, String cluster, Reason reason, String message) {
+    private void remember(HasMetadata about, String cluster, String clusterUid, Reason reason, String message) {
         stopped.fail(
                 about.getMetadata().getNamespace() + "/" + cluster,
-                about instanceof StorageCluster
-                        ? Strings.nullToEmpty(about.getMetadata().getUid())
-                        : "",
+                clusterUid,
                 reason,
                 about.getMetadata().getName(),
-                truncate(Reasons.withoutClasses(message), MAX_MESSAGE),
+                publicText(message),
                 clock.instant());
     }
 
@@ -101,6 +105,11 @@ public final class EventRecorder {
                 clock.instant());
     }
 
+    /** Makes a message fit for an event or a status, whose readers may have no right to the secrets in URLs. */
+    private static String publicText(String message) {
+        return truncate(UrlSecrets.hide(Reasons.withoutClasses(message)), MAX_MESSAGE);
+    }
+
     /** Cuts a text off, but not within a character. */
     static String truncate(String text, int maxLength) {
         return text.length() <= maxLength
@@ -109,7 +118,7 @@ public final class EventRecorder {
     }
 
     private void record(HasMetadata about, String type, Reason reason, String message) {
-        String text = truncate(UrlSecrets.hide(Reasons.withoutClasses(message)), MAX_MESSAGE);
+        String text = publicText(message);
         String key = about.getMetadata().getUid() + "/" + reason + "/" + text;
         Instant now = clock.instant();
         synchronized (lastWritten) {

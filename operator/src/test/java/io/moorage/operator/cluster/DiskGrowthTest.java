@@ -15,6 +15,7 @@ import io.moorage.operator.cluster.resources.StatefulSetUpdate;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Names;
 import io.moorage.operator.testing.TestKubernetes;
+import io.moorage.protocol.Reason;
 import io.moorage.protocol.v1.NodeInfo;
 import java.time.Instant;
 import java.util.Comparator;
@@ -99,6 +100,17 @@ class DiskGrowthTest {
         now = now.plusSeconds(91);
         step(10, 1);
         assertThat(events.stoppedWork(cluster)).isEmpty();
+    }
+
+    @Test
+    void aProblemOfTheClusterShowsNoSecretOfAUrl() {
+        for (int round = 0; round < 2; round++) {
+            now = now.plusSeconds(60);
+            events.stopped(cluster, Reason.DISKS_CANNOT_GROW, "https://me:secret@store.invalid/a?sig=secret fails");
+        }
+        assertThat(events.stoppedWork(cluster))
+                .extracting(FurtherProblem::message)
+                .containsExactly("https://[removed]@store.invalid/a?[removed] fails");
     }
 
     private boolean step(long capacityGiB, long usedGiB) {
