@@ -12,10 +12,10 @@ import io.moorage.node.replica.StateDamage;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore;
-import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.TaskHealth;
 import io.moorage.protocol.TimeScale;
+import io.moorage.protocol.Timers;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ExpireLeases;
 import io.moorage.protocol.v1.VerifyState;
@@ -27,7 +27,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -71,7 +70,7 @@ final class Housekeeping implements AutoCloseable {
     private final DiskSpace space;
     private final Checkpoints checkpoints;
     private final NodeConfig config;
-    private final ScheduledExecutorService scheduler;
+    private final ScheduledThreadPoolExecutor scheduler;
     private final PeriodicJobs jobs;
     private final FreeingPace pace;
     private final PeerClient peers;
@@ -101,8 +100,8 @@ final class Housekeeping implements AutoCloseable {
         this.space = space;
         this.checkpoints = checkpoints;
         this.config = config;
-        this.scheduler = new ScheduledThreadPoolExecutor(
-                7, DaemonThreads.named("housekeeping"), new ThreadPoolExecutor.DiscardPolicy());
+        this.scheduler = Timers.named("housekeeping", 7);
+        scheduler.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
         this.jobs = new PeriodicJobs(
                 (task, delayMs) -> scheduler.schedule(task, delayMs, TimeUnit.MILLISECONDS),
                 () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
@@ -277,7 +276,7 @@ final class Housekeeping implements AutoCloseable {
                 job.run(raft.replica(group));
             } catch (CallException e) {
                 LOG.debug("group {}: {}", group, e.getMessage());
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
                 LOG.warn("group {}: housekeeping failed and will be repeated: {}", group, e.toString());
                 failure.set("group " + group + ": " + Reasons.of(e));
             }
@@ -318,7 +317,7 @@ final class Housekeeping implements AutoCloseable {
             failure.remove();
             try {
                 job.run();
-            } catch (Exception e) {
+            } catch (Exception | Error e) {
                 LOG.warn("{} failed and will be repeated: {}", name, e.toString());
                 failure.set(Reasons.of(e));
             }

@@ -33,7 +33,7 @@ final class PeriodicJobs {
         this.lastActivityMs = clockMs.getAsLong();
     }
 
-    /** Adds a job, with the pause between its runs while the node is active, and while it is idle. The job must not throw. */
+    /** Adds a job, with the pause between its runs while the node is active, and while it is idle. */
     void add(long activeMs, long idleMs, Runnable job) {
         Schedule schedule = new Schedule(activeMs, idleMs, job);
         schedules.add(schedule);
@@ -100,8 +100,11 @@ final class PeriodicJobs {
                 }
                 isSleeping = false;
             }
-            job.run();
-            planNext();
+            try {
+                job.run();
+            } finally {
+                planNext();
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.moorage.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -51,5 +52,16 @@ class PeriodicJobsTest {
         runs.clear();
         advance(60_000);
         assertThat(runs).hasSize(6);
+    }
+
+    @Test
+    void aJobRunsAgainAfterAnError() {
+        jobs.add(100, 100, () -> {
+            throw new OutOfMemoryError("injected");
+        });
+
+        assertThatThrownBy(() -> advance(100)).isInstanceOf(OutOfMemoryError.class);
+
+        assertThat(timer).extracting(Due::time).containsExactly(200L);
     }
 }

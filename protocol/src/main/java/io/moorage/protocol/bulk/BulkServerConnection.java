@@ -12,7 +12,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import io.moorage.protocol.Reasons;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.v1.BulkCredit;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
@@ -280,14 +280,15 @@ final class BulkServerConnection extends BulkConnection {
                         fail(e);
                     }
                 });
-            } catch (RejectedExecutionException e) {
+            } catch (RejectedExecutionException | OutOfMemoryError e) {
                 close(Status.UNAVAILABLE.withDescription("the node is overloaded or stopping"), new Metadata());
             }
         }
 
         private void fail(Throwable cause) {
             LOG.error("a call of {} failed", getMethodDescriptor().getFullMethodName(), cause);
-            close(Status.INTERNAL.withDescription(Reasons.of(cause)), new Metadata());
+            Metadata trailers = new Metadata();
+            close(Overload.statusOf(cause, trailers), trailers);
             if (!isCancelled) {
                 isCancelled = true;
                 listener.onCancel();

@@ -8,7 +8,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallExecutorSupplier;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.Status;
-import io.moorage.protocol.Reasons;
+import io.moorage.protocol.Overload;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.Objects;
@@ -100,11 +100,11 @@ final class InProcessCall<Q, R> extends ClientCall<Q, R> {
 
     @Override
     public void cancel(@Nullable String message, @Nullable Throwable cause) {
-        abort(Status.CANCELLED.withDescription(message).withCause(cause));
+        abort(Status.CANCELLED.withDescription(message).withCause(cause), new Metadata());
     }
 
-    private void abort(Status status) {
-        if (end(status, new Metadata())) {
+    private void abort(Status status, Metadata trailers) {
+        if (end(status, trailers)) {
             isCancelled = true;
             callBack(() -> handler.onCancel());
         }
@@ -128,12 +128,13 @@ final class InProcessCall<Q, R> extends ClientCall<Q, R> {
                 } catch (RuntimeException | OutOfMemoryError e) {
                     LOG.error(
                             "a call of {} failed", method.getMethodDescriptor().getFullMethodName(), e);
-                    abort(Status.INTERNAL.withDescription(Reasons.of(e)));
+                    Metadata trailers = new Metadata();
+                    abort(Overload.statusOf(e, trailers), trailers);
                 }
             });
             return true;
-        } catch (RejectedExecutionException e) {
-            abort(Status.UNAVAILABLE.withDescription("the node is overloaded or stopping"));
+        } catch (RejectedExecutionException | OutOfMemoryError e) {
+            abort(Status.UNAVAILABLE.withDescription("the node is overloaded or stopping"), new Metadata());
             return false;
         }
     }

@@ -1,9 +1,9 @@
 package io.moorage.protocol.http;
 
 import io.moorage.protocol.ByteSize;
-import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.DurationText;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.Timers;
 import io.moorage.protocol.http.BoundedClient.PeerLimitException;
 import io.moorage.protocol.http.BoundedClient.Reply;
 import io.moorage.protocol.http.BoundedRequest.Body;
@@ -49,8 +49,7 @@ public final class BoundedCall {
     private static final int STEP_BYTES = 64 << 10;
 
     private static final long CHECK_INTERVAL_MS = 250;
-    private static final ScheduledThreadPoolExecutor DEADLINES =
-            new ScheduledThreadPoolExecutor(1, DaemonThreads.named("http-deadlines"));
+    private static final ScheduledThreadPoolExecutor DEADLINES = Timers.named("http-deadlines");
 
     static {
         DEADLINES.setRemoveOnCancelPolicy(true);

@@ -2,6 +2,7 @@ package io.moorage.protocol.stripe;
 
 import static io.moorage.protocol.stripe.ErasureCode.CELL_BYTES;
 
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.bulk.BulkRead;
 import io.moorage.protocol.bulk.ByteSink;
 import io.moorage.protocol.stripe.Shards.Outlook;
@@ -47,8 +48,9 @@ public final class StripeRead implements AutoCloseable {
     public static final class TooFewShardsException extends IOException {
         private static final long serialVersionUID = 1;
 
-        TooFewShardsException(String message) {
-            super(message);
+        /** @param overload the failure of a shard that may well be intact */
+        TooFewShardsException(String message, @Nullable Throwable overload) {
+            super(message, overload);
         }
     }
 
@@ -153,8 +155,14 @@ public final class StripeRead implements AutoCloseable {
         List<Source> failed =
                 line.stream().filter(source -> source.failure != null).toList();
         String reasons = failed.stream().map(Source::describeFailure).collect(Collectors.joining());
-        return new TooFewShardsException("fewer than " + code.data() + " of " + code.width() + " shards can be read: "
-                + (code.width() - line.size()) + " cannot be asked" + reasons);
+        return new TooFewShardsException(
+                "fewer than " + code.data() + " of " + code.width() + " shards can be read: "
+                        + (code.width() - line.size()) + " cannot be asked" + reasons,
+                failed.stream()
+                        .map(source -> Objects.requireNonNull(source.failure))
+                        .filter(Overload::isCauseOf)
+                        .findFirst()
+                        .orElse(null));
     }
 
     private void copy(ByteSink out) throws IOException {

@@ -6,8 +6,8 @@ import io.grpc.TlsChannelCredentials;
 import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.grpc.util.AdvancedTlsX509TrustManager.Verification;
-import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.TimeScale;
+import io.moorage.protocol.Timers;
 import io.moorage.protocol.config.ConfigException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -25,7 +25,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -77,8 +76,7 @@ public final class TlsIdentity implements AutoCloseable {
     private final PemFiles files;
     private final AdvancedTlsX509KeyManager keyManager = new AdvancedTlsX509KeyManager();
     private final Map<Verification, AdvancedTlsX509TrustManager> trustManagers = new EnumMap<>(Verification.class);
-    private final ScheduledExecutorService poller =
-            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("tls-files"));
+    private final ScheduledExecutorService poller = Timers.named("tls-files");
     private volatile X509Certificate certificate;
     /** Empty if there is no ca.crt, or an empty one. */
     private X509Certificate[] authorities = {};

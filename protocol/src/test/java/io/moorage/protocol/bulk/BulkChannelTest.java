@@ -24,11 +24,13 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.moorage.protocol.ErrorDetails;
 import io.moorage.protocol.InProcess;
 import io.moorage.protocol.v1.AnswerBatch;
 import io.moorage.protocol.v1.BulkFrameType;
 import io.moorage.protocol.v1.Call;
 import io.moorage.protocol.v1.CallBatch;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ExtentServiceGrpc;
 import io.moorage.protocol.v1.ReadExtentsRequest;
 import io.moorage.protocol.v1.ReadExtentsResponse;
@@ -61,6 +63,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -400,6 +403,23 @@ class BulkChannelTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aHandlerWithoutMemoryOrThreadsAsksToSlowDown(boolean isInProcess) throws Exception {
+        if (isInProcess) {
+            startInProcess();
+        } else {
+            start(true, BulkConnection.HEARTBEAT_PERIOD);
+        }
+        for (int failure : List.of(-1, -2)) {
+            assertThat(ErrorDetails.of(catchThrowable(() -> download(failure)))).hasValueSatisfying(detail -> {
+                assertThat(detail.getCode()).isEqualTo(ErrorCode.ERROR_CODE_SLOW_DOWN);
+                assertThat(detail.getNotApplied()).isFalse();
+            });
+        }
+        assertThat(download(1)).isEqualTo(CHUNK);
+    }
+
     /** @param isOffered false: as a node of an earlier release */
     private void start(boolean isOffered, Duration heartbeat) throws Exception {
         ServerServiceDefinition service = ServerServiceDefinition.builder(ExtentServiceGrpc.SERVICE_NAME)
@@ -460,6 +480,11 @@ class BulkChannelTest {
 
     /** Sends as many chunks as the volume id says. */
     private void read(ReadExtentsRequest request, StreamObserver<BulkMessage<ReadExtentsResponse>> call) {
+        if (request.getVolumeId() < 0) {
+            throw request.getVolumeId() == -1
+                    ? new IllegalStateException(new OutOfMemoryError("injected"))
+                    : new RejectedExecutionException();
+        }
         if (request.getVolumeId() == 0) {
             Metadata trailers = new Metadata();
             trailers.put(DETAIL, new byte[] {7});

@@ -169,12 +169,12 @@ final class ExtentCompaction {
         ExecutorService threads = isParallel
                 ? Executors.newFixedThreadPool(PARALLEL_FILES, DaemonThreads.named("freeing"))
                 : MoreExecutors.newDirectExecutorService();
-        AtomicReference<Exception> failure = new AtomicReference<>();
+        AtomicReference<Throwable> failure = new AtomicReference<>();
         for (T file : files) {
             threads.execute(() -> {
                 try {
                     work.run(file);
-                } catch (IOException | RuntimeException e) {
+                } catch (IOException | RuntimeException | OutOfMemoryError e) {
                     failure.set(e);
                 }
             });

@@ -145,7 +145,13 @@ final class ExtentFile {
         CompletableFuture<Void> mine = nextSync;
         if (!syncing) {
             syncing = true;
-            syncer.execute(this::runSyncs);
+            try {
+                syncer.execute(this::runSyncs);
+            } catch (OutOfMemoryError e) {
+                syncing = false;
+                nextSync = null;
+                mine.completeExceptionally(e);
+            }
         }
         return mine;
     }
@@ -171,6 +177,9 @@ final class ExtentFile {
                     directorySynced = true;
                 }
                 current.complete(null);
+            } catch (OutOfMemoryError e) {
+                // The disk has reported no failure, so the next sync can be trusted.
+                current.completeExceptionally(e);
             } catch (IOException | RuntimeException e) {
                 if (syncFailure == null) {
                     syncFailure = e;

@@ -60,6 +60,9 @@ public final class ExtentWriter {
         } catch (IOException e) {
             abort();
             throw store.writeFailed(e);
+        } catch (OutOfMemoryError e) {
+            abort();
+            throw e;
         }
     }
 
@@ -69,7 +72,8 @@ public final class ExtentWriter {
     }
 
     /**
-     * Completes when the extent is durable and can be read. Fails with an {@link ExtentException}, and the extent is aborted.
+     * Completes when the extent is durable and can be read. Fails with an {@link ExtentException} or an
+     * {@link OutOfMemoryError}, and the extent is aborted.
      *
      * @param expectedCrc CRC32C of all data
      */
@@ -94,13 +98,17 @@ public final class ExtentWriter {
         } catch (IOException e) {
             abort();
             return CompletableFuture.failedFuture(store.writeFailed(e));
+        } catch (OutOfMemoryError e) {
+            abort();
+            return CompletableFuture.failedFuture(e);
         }
         ended = true;
         return file.sync().handle((done, failure) -> {
             boolean isFinished = false;
             try {
                 if (failure != null) {
-                    throw new CompletionException(store.syncFailed(failure));
+                    throw new CompletionException(
+                            failure instanceof OutOfMemoryError ? failure : store.syncFailed(failure));
                 }
                 store.finished(
                         key, new ExtentLocation(file.number(), offset, capacity, length, expectedCrc, createdMs));

@@ -77,8 +77,8 @@ public final class DownloadPool {
         }
         try {
             threads.execute(this::work);
-        } catch (RejectedExecutionException e) {
-            // The node is stopping.
+        } catch (RejectedExecutionException | OutOfMemoryError e) {
+            // The node is stopping, or no thread can start now. The next wake tries again.
             leave();
         }
     }

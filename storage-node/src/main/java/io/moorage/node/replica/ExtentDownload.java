@@ -9,6 +9,8 @@ import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Overload;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.bulk.BulkMessage;
 import io.moorage.protocol.bulk.BulkRead;
 import io.moorage.protocol.bulk.ByteSink;
@@ -46,9 +48,11 @@ import org.slf4j.LoggerFactory;
  * <p>A shard that has to be computed is made from all bytes of the extent, and is stored only if these have the extent's checksum. Others
  * are copied as they are, verified block by block: a successor's from the owner of its slot, and a new data shard from the cells of a copy.
  * A {@link #patch} of a shard also relies on the checksums of blocks.
+ *
+ * <p>A method returns false only if no source was overloaded. Otherwise it throws an {@link OverloadException}, after it has tried all.
  */
 @NullMarked
-record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, ExtentRef extent) {
+final class ExtentDownload {
     private static final Logger LOG = LoggerFactory.getLogger(ExtentDownload.class);
 
     private static final int COPY_WINDOW_BYTES = 2 << 20;
@@ -65,8 +69,34 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
         void close();
     }
 
+    /** A download has failed, and this node or a source was overloaded. The source may have a good copy. */
+    static final class OverloadException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        OverloadException(String source, Throwable cause) {
+            super(
+                    Overload.failedAllocation(cause)
+                            .map(error -> "this node lacks memory (" + Reasons.of(error) + ")")
+                            .orElseGet(() -> source + " is overloaded (" + Reasons.of(cause) + ")"),
+                    cause);
+        }
+    }
+
+    private final ExtentStore extents;
+    private final PeerClient peers;
+    private final Share share;
+    private final ExtentRef extent;
+    private @Nullable OverloadException overload;
+
+    ExtentDownload(ExtentStore extents, PeerClient peers, Share share, ExtentRef extent) {
+        this.extents = extents;
+        this.peers = peers;
+        this.share = share;
+        this.extent = extent;
+    }
+
     /** Reads the whole extent from a group of copies or of shards: another group, or the other members of this one. Returns whether that has worked. */
-    boolean from(ExtentCopy source, boolean isHealing) throws InterruptedIOException {
+    boolean from(ExtentCopy source, boolean isHealing) throws IOException {
         // All members of a group read an extent that moves to it, and they share the source's page cache.
         ReadExtentsRequest request = request(source.group(), source.source().getOwnerId(), isHealing);
         Extent whole = Extent.newBuilder()
@@ -82,8 +112,7 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
                 : fromCopies(request, source.addresses(), whole);
     }
 
-    private boolean fromCopies(ReadExtentsRequest request, List<String> addresses, Extent whole)
-            throws InterruptedIOException {
+    private boolean fromCopies(ReadExtentsRequest request, List<String> addresses, Extent whole) throws IOException {
         // By the id, so that all members share the load, and those that copy the same extent share a page cache.
         List<String> order = new ArrayList<>(addresses);
         Collections.sort(order);
@@ -104,7 +133,7 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
                 noteFailure(address, e);
             }
         }
-        return false;
+        return giveUp();
     }
 
     /** Returns where the extent has a range of this replica's data shard, which begins with a cell. */
@@ -121,18 +150,18 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
         return cells;
     }
 
-    private boolean fromShards(ErasureCode code, Shards shards, Extent whole) throws InterruptedIOException {
+    private boolean fromShards(ErasureCode code, Shards shards, Extent whole) throws IOException {
         try {
             store(whole, true, code.data() * SHARD_WINDOW_BYTES, range -> stripeWindow(code, shards, range));
             return true;
         } catch (IOException e) {
-            noteFailure("its shards", e);
-            return false;
+            noteFailure("the member with a needed shard", e);
+            return giveUp();
         }
     }
 
     /** Copies the shard from the owner of this replica's slot. Returns whether that has worked. */
-    boolean fromOwner(ByteString group, String address) throws InterruptedIOException {
+    boolean fromOwner(ByteString group, String address) throws IOException {
         ExtentKey key = share.keyOf(MissingExtents.key(extent));
         Extent shard = Extent.newBuilder()
                 .setIdHigh(key.high())
@@ -148,7 +177,7 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
             return true;
         } catch (IOException e) {
             noteFailure(address, e);
-            return false;
+            return giveUp();
         }
     }
 
@@ -156,7 +185,7 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
      * Puts the share together block by block, from this replica's good blocks and those of the other members. That is slow, but works if
      * all of them are damaged in different places. Returns whether it has worked.
      */
-    boolean patch(ByteString group, List<String> addresses) throws InterruptedIOException {
+    boolean patch(ByteString group, List<String> addresses) throws IOException {
         ReadExtentsRequest request = request(group, extent.volumeId(), false);
         List<String> order = new ArrayList<>(addresses);
         Extent whole = Extent.newBuilder()
@@ -194,8 +223,8 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
             output.finish();
             return true;
         } catch (IOException e) {
-            noteFailure("single blocks", e);
-            return false;
+            noteFailure("the member with a needed block", e);
+            return giveUp();
         }
     }
 
@@ -260,6 +289,16 @@ record ExtentDownload(ExtentStore extents, PeerClient peers, Share share, Extent
             throw interrupted;
         }
         LOG.debug("cannot download extent {} from {}: {}", extent, source, failure.toString());
+        if (Overload.isCauseOf(failure)) {
+            overload = new OverloadException(source, failure);
+        }
+    }
+
+    private boolean giveUp() throws OverloadException {
+        if (overload != null) {
+            throw overload;
+        }
+        return false;
     }
 
     private Window copyWindow(String address, ReadExtentsRequest request, List<Extent> ranges) {

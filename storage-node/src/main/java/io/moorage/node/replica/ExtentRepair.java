@@ -1,13 +1,16 @@
 package io.moorage.node.replica;
 
+import com.google.protobuf.ByteString;
 import io.moorage.node.extent.ExtentException;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentReader;
+import io.moorage.node.replica.ExtentDownload.OverloadException;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.stripe.MemberShards;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Member;
@@ -120,6 +123,10 @@ final class ExtentRepair implements DownloadPool.Queue {
         return due.map(download -> () -> {
             try {
                 download(download);
+            } catch (OverloadException e) {
+                postpone(download.extent(), e);
+            } catch (OutOfMemoryError e) {
+                postpone(download.extent(), new OverloadException("this node", e));
             } catch (CallException e) {
                 // The members are unknown until the group's log is open.
                 LOG.debug("group {}: a download will be repeated: {}", replica.group(), e.getMessage());
@@ -131,6 +138,12 @@ final class ExtentRepair implements DownloadPool.Queue {
                 missing.attempted(download.extent());
             }
         });
+    }
+
+    private void postpone(ExtentRef extent, OverloadException cause) {
+        if (missing.postpone(extent, Reasons.of(cause))) {
+            LOG.warn("group {}: downloads will be repeated: {}", replica.group(), cause.getMessage());
+        }
     }
 
     private void download(MissingExtents.Download download) throws IOException {
@@ -145,34 +158,50 @@ final class ExtentRepair implements DownloadPool.Queue {
         }
     }
 
-    /** Without a source, only members of this group may have the extent. */
+    /** One way to get an extent. Returns whether it has worked. */
+    private interface Attempt {
+        boolean run() throws IOException;
+    }
+
+    /** Tries all ways, also after one has met an overload. Without a source, only members of this group may have the extent. */
     private boolean fetch(Share present, ExtentRef extent, @Nullable ExtentCopy source) throws IOException {
-        if (source != null && replica.extents().get().download(present, source, false)) {
+        List<OverloadException> overloads = new ArrayList<>();
+        StoredShares shares = replica.extents().get();
+        if (source != null && succeeds(() -> shares.download(present, source, false), overloads)) {
             return true;
         }
+        ByteString group = GroupId.bytes(replica.group());
         List<Member> others = replica.members().get();
-        List<String> addresses = others.stream().map(Member::getServiceAddress).toList();
-        if (present.code() != null) {
-            addresses =
-                    new ArrayList<>(MemberShards.addresses(replica.store().get().redundancy(), others));
-            String holder = addresses.set(present.slot(), "");
-            if (!holder.isEmpty()
-                    && replica.extents()
-                            .get()
-                            .downloadFromOwner(present, extent, GroupId.bytes(replica.group()), holder)) {
-                return true;
-            }
+        List<String> addresses = new ArrayList<>(
+                present.code() == null
+                        ? others.stream().map(Member::getServiceAddress).toList()
+                        : MemberShards.addresses(replica.store().get().redundancy(), others));
+        String holder = present.code() == null ? "" : addresses.set(present.slot(), "");
+        if (!holder.isEmpty() && succeeds(() -> shares.downloadFromOwner(present, extent, group, holder), overloads)) {
+            return true;
         }
-
         Extent id = Extent.newBuilder()
                 .setOwnerId(extent.volumeId())
                 .setIdHigh(extent.idHigh())
                 .setIdLow(extent.idLow())
                 .build();
-        return replica.extents()
-                        .get()
-                        .download(present, new ExtentCopy(extent, GroupId.bytes(replica.group()), id, addresses), true)
-                || replica.extents().get().patch(present, extent, GroupId.bytes(replica.group()), addresses);
+        if (succeeds(() -> shares.download(present, new ExtentCopy(extent, group, id, addresses), true), overloads)
+                || succeeds(() -> shares.patch(present, extent, group, addresses), overloads)) {
+            return true;
+        }
+        if (!overloads.isEmpty()) {
+            throw overloads.get(0);
+        }
+        return false;
+    }
+
+    private static boolean succeeds(Attempt attempt, List<OverloadException> overloads) throws IOException {
+        try {
+            return attempt.run();
+        } catch (OverloadException e) {
+            overloads.add(e);
+            return false;
+        }
     }
 
     /** Whether this group logged an extent before its upload or move had ended, so that only the home group knows if it is in use. */

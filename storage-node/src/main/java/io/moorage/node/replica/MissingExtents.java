@@ -28,6 +28,9 @@ import java.util.stream.Stream;
 final class MissingExtents {
     private static final int MAX_EXTENTS = 100_000;
     private static final ExponentialBackoff BACK_OFF = ExponentialBackoff.ofSeconds(1, 60);
+    /** After an overload the back-off stays at this step, which is 4 s. */
+    private static final int OVERLOAD_STEP = 2;
+
     /** An extent that its writer has not delivered this long after it was expected counts as missing. */
     private static final long LATE_NANOS = 2_000_000_000L;
 
@@ -44,13 +47,15 @@ final class MissingExtents {
      *   EXPECTED ──▶ QUEUED ─┬─▶ DOUBTFUL ──▶ UNUSED ──▶ UNAVAILABLE     DOUBTFUL may also skip UNUSED
      *               MOVING ──┴─▶ UNAVAILABLE
      * </pre>
+     *
+     * A download that meets an overload leads from DOUBTFUL and UNAVAILABLE back to QUEUED.
      */
     private enum State {
         /** Its writer may still deliver it. */
         EXPECTED,
         /** It moves here from another group, and no entry relies on this copy yet. */
         MOVING,
-        /** No download has failed yet. */
+        /** No download has failed yet, or the last one has met an overload. */
         QUEUED,
         /** A download has failed, and the home group has not said whether the extent is in use. */
         DOUBTFUL,
@@ -105,6 +110,11 @@ final class MissingExtents {
     /** Extents that are being downloaded. */
     private final Set<ExtentKey> running = new HashSet<>();
 
+    /** The QUEUED items whose last download has met an overload. */
+    private final Set<Item> postponed = new HashSet<>();
+
+    private String lastOverload = "";
+
     private boolean overflown;
 
     /** Length of the extents that did not fit since the last audit began. */
@@ -146,6 +156,7 @@ final class MissingExtents {
 
     /** @param sign 1 adds the item to the sums, and -1 takes it out */
     private void count(Item item, int sign) {
+        postponed.remove(item);
         ExtentRef extent = item.download.extent();
         if (item.state == State.QUEUED || item.state == State.UNAVAILABLE) {
             decidedOwners.setCount(extent.volumeId(), decidedOwners.count(extent.volumeId()) + sign);
@@ -164,6 +175,26 @@ final class MissingExtents {
         if (item != null && (item.state == State.QUEUED || item.state == State.MOVING)) {
             setState(item, mayBeUnused ? State.DOUBTFUL : State.UNAVAILABLE);
         }
+    }
+
+    /**
+     * Notes that a download has met an overload, which says nothing about the other copies.
+     *
+     * @param cause a clause that says which node is overloaded
+     * @return whether this is the first extent that waits for that reason
+     */
+    synchronized boolean postpone(ExtentRef extent, String cause) {
+        Item item = downloads.get(key(extent));
+        if (item == null) {
+            return false;
+        }
+        item.attempts = Math.min(item.attempts, OVERLOAD_STEP);
+        item.dueNanos = nanoTime.getAsLong() + BACK_OFF.delay(item.attempts).toNanos();
+        if (item.state == State.DOUBTFUL || item.state == State.UNAVAILABLE) {
+            setState(item, State.QUEUED);
+        }
+        lastOverload = cause;
+        return item.state == State.QUEUED && postponed.add(item) && postponed.size() == 1;
     }
 
     /** Returns the extents about which their home groups have to be asked. */
@@ -263,6 +294,9 @@ final class MissingExtents {
                 .filter(item -> item.state == State.DOUBTFUL || item.state == State.UNUSED)
                 .count();
         String text = overdue() + " extents are missing or damaged";
+        if (!postponed.isEmpty()) {
+            text += "; the download of " + postponed.size() + " is being retried, because " + lastOverload;
+        }
         if (unavailable > 0) {
             text += "; " + unavailable
                     + " are in use, and no other copy of them can be read now; `moorage fsck` names the files that cannot be read";
@@ -316,6 +350,7 @@ final class MissingExtents {
     synchronized void clear() {
         downloads.clear();
         undecided.clear();
+        postponed.clear();
         decidedOwners.clear();
         decidedBytes = 0;
         unavailable = 0;
@@ -334,7 +369,9 @@ final class MissingExtents {
             Item item = entry.getValue();
             if (item.dueNanos - now <= 0 && running.add(key)) {
                 item.dueNanos = now + BACK_OFF.delay(item.attempts++).toNanos();
-                setState(item, item.state == State.EXPECTED ? State.QUEUED : item.state);
+                if (item.state == State.EXPECTED) {
+                    setState(item, State.QUEUED);
+                }
                 // To the end of the queue.
                 downloads.remove(key);
                 downloads.put(key, item);

@@ -119,12 +119,17 @@ final class ReplicaAudit {
     /** Lets the audit run at full speed until the replica knows what it lacks. */
     void hurry() {
         if (isAuditQueued.compareAndSet(false, true)) {
-            replica.resources().maintenance().execute(() -> {
+            try {
+                replica.resources().maintenance().execute(() -> {
+                    isAuditQueued.set(false);
+                    if (audit(PAGE, true) && !knowsWhatIsMissing()) {
+                        hurry();
+                    }
+                });
+            } catch (OutOfMemoryError e) {
+                // No thread could start. The next round tries again.
                 isAuditQueued.set(false);
-                if (audit(PAGE, true) && !knowsWhatIsMissing()) {
-                    hurry();
-                }
-            });
+            }
         }
     }
 
@@ -155,7 +160,7 @@ final class ReplicaAudit {
                 }
                 repair.wake();
                 return true;
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | OutOfMemoryError e) {
                 audited = null;
                 hasBeenInDoubt = true;
                 position = AuditPosition.END;

@@ -146,7 +146,7 @@ public final class Scrubber implements AutoCloseable {
                 }
             } catch (InterruptedException e) {
                 return;
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
                 LOG.warn("scrub failed, and continues in a minute: {}", e.toString());
                 failed = true;
             }

@@ -8,11 +8,12 @@ import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.LostContent;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ErrorDetail;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,12 +77,10 @@ final class CallErrors {
                             + " `moorage status` (" + unreadable.getMessage() + ")")
                     .build();
         }
-        if (thrown instanceof RejectedExecutionException) {
-            return ErrorDetail.newBuilder()
-                    .setCode(ErrorCode.ERROR_CODE_SLOW_DOWN)
-                    .setMessage("the call queue of this node is full; retry later")
-                    .setRetryAfterMs(200)
-                    .build();
+        Optional<ErrorDetail> overload = Overload.detailOf(thrown);
+        if (overload.isPresent()) {
+            LOG.debug("a call has found no memory or thread", thrown);
+            return overload.get();
         }
         LOG.error("a call failed with an unexpected exception", thrown);
         return ErrorDetail.newBuilder()

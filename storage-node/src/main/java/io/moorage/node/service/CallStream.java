@@ -111,7 +111,7 @@ final class CallStream implements StreamObserver<CallBatch> {
         }
         try {
             executor.execute(this::send);
-        } catch (RejectedExecutionException e) {
+        } catch (RejectedExecutionException | OutOfMemoryError e) {
             send();
         }
     }

@@ -27,7 +27,6 @@ import io.moorage.protocol.v1.CheckReferencesRequest;
 import io.moorage.protocol.v1.CheckReferencesResponse;
 import io.moorage.protocol.v1.DiscardExtentsRequest;
 import io.moorage.protocol.v1.DiscardExtentsResponse;
-import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentServiceGrpc;
 import io.moorage.protocol.v1.FindMissingRequest;
@@ -115,7 +114,7 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
         if (!request.getBackground()) {
             downloads.noteRequests(1);
         }
-        executor.execute(() -> {
+        GrpcCalls.execute(executor, call, () -> {
             try {
                 Replica replica = raft.replica(GrpcCalls.groupId(request.getGroupId()));
                 for (Extent range : request.getRangesList()) {
@@ -138,10 +137,7 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
                 call.onCompleted();
             } catch (GrpcCalls.ClientGoneException e) {
                 // The call has ended already.
-            } catch (OutOfMemoryError e) {
-                call.onError(CallErrors.toStatus(Refusal.of(
-                        ErrorCode.ERROR_CODE_SLOW_DOWN, "the node has no free buffer; try again in a moment")));
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
                 call.onError(CallErrors.toStatus(e));
             }
         });

@@ -65,7 +65,7 @@ final class ExtentWriteStream implements StreamObserver<BulkMessage<WriteExtentR
                 requireOpen().write(data, crcs(request));
                 settle(message.data().readableBytes());
             }
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
             fail(e);
         }
     }

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /** What the services share: deadlines, answers of unary calls, streams with flow control, and the threads that calls start on. */
@@ -81,7 +82,16 @@ public final class GrpcCalls {
 
     /** Answers a unary call on another thread. */
     static <T> void answer(Executor executor, StreamObserver<T> observer, Handler<T> handler) {
-        executor.execute(() -> answer(observer, handler));
+        execute(executor, observer, () -> answer(observer, handler));
+    }
+
+    /** Runs the work of a call on another thread, or ends the call with SLOW_DOWN if there is none. */
+    static void execute(Executor executor, StreamObserver<?> observer, Runnable work) {
+        try {
+            executor.execute(work);
+        } catch (RejectedExecutionException | OutOfMemoryError e) {
+            observer.onError(CallErrors.toStatus(e));
+        }
     }
 
     /** Answers a unary call, with an error if the handler throws. */
@@ -89,7 +99,7 @@ public final class GrpcCalls {
         try {
             observer.onNext(handler.handle());
             observer.onCompleted();
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
             observer.onError(CallErrors.toStatus(e));
         }
     }

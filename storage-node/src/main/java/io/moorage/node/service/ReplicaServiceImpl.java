@@ -103,7 +103,7 @@ public final class ReplicaServiceImpl extends ReplicaServiceGrpc.ReplicaServiceI
     public void readCheckpointFile(ReadCheckpointFileRequest request, StreamObserver<CheckpointChunk> observer) {
         ServerCallStreamObserver<CheckpointChunk> call = (ServerCallStreamObserver<CheckpointChunk>) observer;
         GrpcCalls.PacedStream<CheckpointChunk> stream = new GrpcCalls.PacedStream<>(call);
-        executor.execute(() -> {
+        GrpcCalls.execute(executor, call, () -> {
             try (FileChannel file = FileChannel.open(
                     checkpoints.file(request.getCheckpointId(), request.getName()), StandardOpenOption.READ)) {
                 long position = request.getOffset();
@@ -125,7 +125,7 @@ public final class ReplicaServiceImpl extends ReplicaServiceGrpc.ReplicaServiceI
                 call.onCompleted();
             } catch (GrpcCalls.ClientGoneException e) {
                 // The call has ended already.
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
                 call.onError(CallErrors.toStatus(e));
             }
         });

@@ -112,7 +112,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                 case READ_TREE -> readTree(call.getReadTree(), deadline);
                 case CALL_NOT_SET -> throw Refusal.invalid("this node does not know this kind of call; upgrade it");
             };
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | OutOfMemoryError e) {
             return CompletableFuture.failedFuture(e);
         }
     }

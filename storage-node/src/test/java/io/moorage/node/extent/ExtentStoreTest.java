@@ -2,8 +2,11 @@ package io.moorage.node.extent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import com.google.common.base.Throwables;
+import com.google.common.collect.Lists;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.protocol.Crc32c;
@@ -652,6 +655,31 @@ class ExtentStoreTest {
         Files.createDirectory(directory.resolve("volumes/.snapshot"));
         reopenAfterCrash();
         assertThat(read(key, 0, data.length)).isEqualTo(data);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"write", "finish", "sync"})
+    void anExtentCanBeWrittenAgainAfterAFailedAllocation(String step) throws Exception {
+        byte[] data = data(1000, 1);
+        List<ByteBuffer> failing = Lists.transform(List.of(data), bytes -> {
+            throw new OutOfMemoryError("injected");
+        });
+        disk = (file, channel) -> {
+            throw new OutOfMemoryError("injected");
+        };
+        ExtentWriter writer = store.create(new ExtentKey(1, 7, 1), 1000);
+
+        Throwable failure = catchThrowable(() -> {
+            writer.write(
+                    step.equals("write") ? failing : List.of(ByteBuffer.wrap(data)),
+                    ExtentFormat.blockCrcs(ByteBuffer.wrap(data)));
+            writer.finish(step.equals("finish") ? failing : List.of(), new int[0], 1000, Crc32c.of(data))
+                    .get(30, TimeUnit.SECONDS);
+        });
+
+        assertThat(Throwables.getRootCause(failure)).isInstanceOf(OutOfMemoryError.class);
+        disk = Disk.SYSTEM;
+        assertThat(read(write(1, 1, data, 1000), 0, 1000)).isEqualTo(data);
     }
 
     /** Reopens the store with an empty index, as if it had never been flushed. */

@@ -1,12 +1,14 @@
 package io.moorage.node.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -75,6 +77,26 @@ class DownloadPoolTest {
         assertThat(done).isEmpty();
         hasRoom = true;
         pool.wake(queue);
+        runThreads();
+        assertThat(done).hasSize(2);
+    }
+
+    @Test
+    void aThreadThatCannotStartTakesNoPlace() {
+        AtomicInteger failures = new AtomicInteger(DownloadPool.MAX_DOWNLOADS);
+        DownloadPool starved = new DownloadPool(
+                task -> {
+                    if (failures.getAndDecrement() > 0) {
+                        throw new OutOfMemoryError("injected");
+                    }
+                    threads.add(task);
+                },
+                () -> true,
+                () -> nowNanos);
+        DownloadPool.Queue queue = queue("a", 2);
+        for (int i = 0; i <= DownloadPool.MAX_DOWNLOADS; i++) {
+            assertThatCode(() -> starved.wake(queue)).doesNotThrowAnyException();
+        }
         runThreads();
         assertThat(done).hasSize(2);
     }

@@ -1,26 +1,43 @@
 package io.moorage.node.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
+import io.moorage.node.extent.Disk;
 import io.moorage.node.extent.ExtentException;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentReader;
+import io.moorage.node.extent.ExtentStore;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
+import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ExtentCopy;
 import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.protocol.ErrorDetails;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.ErrorDetail;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentOwner;
+import io.moorage.protocol.v1.ExtentServiceGrpc;
 import io.moorage.protocol.v1.HoldExtents;
+import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.RaiseFormat;
+import io.moorage.protocol.v1.ReadExtentsRequest;
+import io.moorage.protocol.v1.ReadExtentsResponse;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -34,6 +51,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.StampedLock;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.NullMarked;
@@ -55,6 +73,7 @@ class ExtentReconcilerTest {
     private final List<CommandBatch> log = new ArrayList<>();
     private final Shares shares = new Shares();
     private final RocksResources rocks = new RocksResources(32 << 20, 32 << 20);
+    private final List<Member> members = new ArrayList<>();
     private GroupStore store;
     private Path directory;
     private ExtentReconciler reconciler;
@@ -182,6 +201,76 @@ class ExtentReconcilerTest {
         assertThat(shares.lookUps).isLessThan(3L * count + 3 * FIRST_PAGE);
     }
 
+    @Test
+    void aNodeWithoutMemorySaysSoAndHealsSoonAfterwards() throws IOException {
+        add(1, false);
+        shares.lacksMemory = true;
+        for (int i = 0; i < 10; i++) {
+            assertThatCode(() -> downloadAfter(5)).doesNotThrowAnyException();
+        }
+        assertThat(reconciler.describeMissing()).contains("this node lacks memory", "injected");
+        assertThat(reconciler.doubtful()).isEmpty();
+
+        shares.lacksMemory = false;
+        downloadAfter(5);
+
+        assertThat(reconciler.missing()).isZero();
+    }
+
+    @Test
+    void anOverloadedPeerIsNoEvidenceOfALoss() throws IOException {
+        AtomicReference<ErrorCode> answer = new AtomicReference<>(ErrorCode.ERROR_CODE_EXTENT_MISSING);
+        Server peer = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+                .addService(new ExtentServiceGrpc.ExtentServiceImplBase() {
+                    @Override
+                    public void read(ReadExtentsRequest request, StreamObserver<ReadExtentsResponse> call) {
+                        Metadata trailers = new Metadata();
+                        trailers.put(
+                                ErrorDetails.KEY,
+                                ErrorDetail.newBuilder().setCode(answer.get()).build());
+                        call.onError(Status.UNKNOWN.asRuntimeException(trailers));
+                    }
+                })
+                .build()
+                .start();
+        String address = "127.0.0.1:" + peer.getPort();
+        members.add(Member.newBuilder().setServiceAddress(address).build());
+        try (PeerClient peers = new PeerClient(null);
+                ExtentStore disk = ExtentStore.open(
+                        directory.resolve("extents"),
+                        ExtentStore.Options.DEFAULT,
+                        InstantSource.system(),
+                        Runnable::run,
+                        Disk.SYSTEM,
+                        rocks)) {
+            shares.downloader = new StoredShares.OnDisk(disk, peers);
+            add(1, false);
+            downloadAfter(5);
+            reconciler.resolveDoubt(key(0), true);
+            assertThat(reconciler.unavailable()).isEqualTo(1);
+
+            answer.set(ErrorCode.ERROR_CODE_SLOW_DOWN);
+            downloadAfter(5);
+            assertThat(reconciler.describeMissing())
+                    .contains(address + " is overloaded")
+                    .doesNotContain("no other copy");
+            assertThat(reconciler.unavailable()).isZero();
+            assertThat(reconciler.missing()).isEqualTo(1);
+
+            answer.set(ErrorCode.ERROR_CODE_EXTENT_MISSING);
+            downloadAfter(5);
+            assertThat(reconciler.describeMissing()).doesNotContain("overloaded");
+            assertThat(reconciler.doubtful()).containsExactly(key(0));
+        } finally {
+            peer.shutdownNow();
+        }
+    }
+
+    private void downloadAfter(int seconds) {
+        nowNanos += TimeUnit.SECONDS.toNanos(seconds);
+        reconciler.downloads().takeDue().orElseThrow().run();
+    }
+
     private void nameDatabase(String identity) throws IOException {
         Files.writeString(Files.createDirectories(directory.resolve("state")).resolve("IDENTITY"), identity);
     }
@@ -197,7 +286,7 @@ class ExtentReconcilerTest {
                         tasks::add,
                         new DownloadPool(task -> {}, () -> false, () -> nowNanos),
                         "node.1"),
-                List::of,
+                () -> members,
                 () -> store,
                 () -> new Replica.Reading(store.view(), lock, lock.readLock()),
                 () -> true,
@@ -282,6 +371,10 @@ class ExtentReconcilerTest {
         final NavigableSet<ExtentKey> stored = new TreeSet<>();
         final ModelNotes notes = new ModelNotes();
         long lookUps;
+        boolean lacksMemory;
+
+        @Nullable
+        StoredShares downloader;
 
         @Override
         public boolean contains(ExtentKey key) {
@@ -335,8 +428,13 @@ class ExtentReconcilerTest {
         }
 
         @Override
-        public boolean download(Share share, ExtentCopy source, boolean isHealing) {
-            return stored.add(MissingExtents.key(source.extent()));
+        public boolean download(Share share, ExtentCopy source, boolean isHealing) throws IOException {
+            if (lacksMemory) {
+                throw new OutOfMemoryError("injected");
+            }
+            return downloader == null
+                    ? stored.add(MissingExtents.key(source.extent()))
+                    : downloader.download(share, source, isHealing);
         }
 
         @Override

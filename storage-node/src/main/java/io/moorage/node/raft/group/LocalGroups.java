@@ -9,9 +9,9 @@ import io.moorage.node.replica.Replica;
 import io.moorage.node.replica.ReplicaData;
 import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.rpc.CallException;
-import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.Timers;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CurrentTermResponse;
 import io.moorage.protocol.v1.ErrorCode;
@@ -59,8 +59,7 @@ public final class LocalGroups implements AutoCloseable {
     /** Passes the log index at which a replica has halted on to its salvage. */
     private final Map<UUID, Long> firstUnanswered = new ConcurrentHashMap<>();
 
-    private final ScheduledThreadPoolExecutor timer =
-            new ScheduledThreadPoolExecutor(1, DaemonThreads.named("proposer-timer"));
+    private final ScheduledThreadPoolExecutor timer = Timers.named("proposer-timer");
     private volatile RatisClient client;
 
     /** @param predecessors groups that a group replaced after they had lost their majority */

@@ -6,6 +6,7 @@ import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.raft.ratis.RatisSettings;
 import io.moorage.node.rpc.CallException;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -202,7 +203,7 @@ public final class Proposer {
     private void onSenderThread(Runnable task) {
         try {
             senders.execute(task);
-        } catch (RejectedExecutionException e) {
+        } catch (RejectedExecutionException | OutOfMemoryError e) {
             task.run();
         }
     }
@@ -267,7 +268,7 @@ public final class Proposer {
             ByteString entry = UnsafeByteOperations.unsafeWrap(
                     cipher.encrypt(batch.commands().toByteArray()));
             reply = client.append(group, clientId, callId, entry);
-        } catch (Exception e) {
+        } catch (Exception | OutOfMemoryError e) {
             reply = CompletableFuture.failedFuture(e);
         }
         reply.whenComplete((answer, failure) -> {
@@ -296,7 +297,8 @@ public final class Proposer {
             batch.complete();
             return;
         }
-        boolean notApplied = !batch.started;
+        // An allocation may fail after the log has queued the batch.
+        boolean notApplied = !batch.started && Overload.failedAllocation(failure).isEmpty();
         if (answer != null && answer.getNotLeaderException() != null) {
             batch.fail(CallException.notLeader(RatisClient.suggestedLeader(answer), notApplied));
             return;

@@ -99,7 +99,7 @@ final class ReadIndex {
         CompletableFuture<Long> round;
         try {
             round = round();
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | OutOfMemoryError e) {
             round = CompletableFuture.failedFuture(e);
         }
         round.whenComplete((index, failure) -> {
@@ -121,7 +121,7 @@ final class ReadIndex {
         }
         try {
             reads.execute(this::startNext);
-        } catch (RejectedExecutionException e) {
+        } catch (RejectedExecutionException | OutOfMemoryError e) {
             startNext();
         }
     }

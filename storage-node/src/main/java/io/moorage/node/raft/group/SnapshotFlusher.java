@@ -93,7 +93,7 @@ final class SnapshotFlusher {
                 lastSnapshotIndex = position.getIndex();
                 bytesSinceSnapshot = 0;
             }
-        } catch (RejectedExecutionException e) {
+        } catch (RejectedExecutionException | OutOfMemoryError e) {
             running.set(false);
         }
     }

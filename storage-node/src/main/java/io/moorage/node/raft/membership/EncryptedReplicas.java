@@ -279,7 +279,7 @@ public final class EncryptedReplicas {
             } else if (LogRewrite.deleteThrough(log(group), purgeIndex, state.appliedIndex())) {
                 state.purge(purgeIndex, keys.active(group), reserveBytes);
             }
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
             failedRewrites.put(group, Reasons.of(e));
             throw e;
         } finally {

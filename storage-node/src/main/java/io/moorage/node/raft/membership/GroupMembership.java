@@ -220,7 +220,7 @@ public final class GroupMembership {
         stopped.stop(group, "the group is being removed");
         try {
             requireUnused(group, new StateDirectory(directory.group(group), resources).uses());
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
             stopped.open(group);
             throw e;
         }

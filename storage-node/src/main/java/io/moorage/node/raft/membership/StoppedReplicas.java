@@ -325,7 +325,7 @@ public final class StoppedReplicas {
             } else {
                 keepClosed(group, problem.get());
             }
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
             LOG.error("group {}: cannot open this node's replica", group, e);
             groups.discard(group);
             stopped.put(
@@ -380,7 +380,7 @@ public final class StoppedReplicas {
                 } else {
                     keepClosed(group, problem.get());
                 }
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
                 LOG.warn("group {}: cannot open the stopped replica yet: {}", group, e.toString());
                 groups.discard(group);
                 stopped.put(group, replica.afterFailedAttempt("it could not be opened again: " + Reasons.of(e)));
