@@ -39,7 +39,9 @@ import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ListResponse;
 import io.moorage.testkit.FreePorts;
 import io.moorage.testkit.TestCertificates;
+import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.net.Socket;
@@ -321,6 +323,29 @@ class ApiServerTest {
         isOneProcess = isServe;
         try (ApiServer server = start(volume -> null, volume -> null)) {
             assertThat(server.certificates()).hasSize(certificates);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"GET, error, false", "DELETE, error, true", "DELETE, cause, true", "DELETE, io, true"})
+    void failedAllocationIsOverload(String verb, String form, boolean mayHaveTakenEffect) throws Exception {
+        OutOfMemoryError error = new OutOfMemoryError("injected");
+        Kv kv = fake(Kv.class, (proxy, method, arguments) -> {
+            throw switch (form) {
+                case "cause" -> new IllegalStateException(error);
+                case "io" -> new UncheckedIOException(new IOException(error));
+                default -> error;
+            };
+        });
+        try (ApiServer server = start(volume -> null, volume -> kv)) {
+            HttpResponse<String> response = send(request("/kv/v/k")
+                    .method(verb, HttpRequest.BodyPublishers.noBody())
+                    .build());
+
+            assertThat(response.statusCode()).isEqualTo(503);
+            assertThat(response.headers().firstValue("Retry-After")).hasValue("1");
+            assertThat(response.body()).contains("slow-down", "out of memory");
+            assertThat(response.body().contains("\"mayHaveTakenEffect\":true")).isEqualTo(mayHaveTakenEffect);
         }
     }
 

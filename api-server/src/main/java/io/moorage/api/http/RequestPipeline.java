@@ -15,13 +15,17 @@ import io.moorage.api.limits.RequestAllowance.Outcome;
 import io.moorage.api.limits.RequestSlots;
 import io.moorage.api.limits.TrafficMeter;
 import io.moorage.client.MoorageException;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.v1.ErrorCode;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -56,6 +60,7 @@ public final class RequestPipeline {
     private static final Logger ACCESS = LoggerFactory.getLogger("access");
     private static final String HANDLED = "answered";
     private static final int MAX_BUFFERED_KIB = 64 * 1024;
+    private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS");
 
     /** The status in logs and metrics of a download whose client closed the connection. It is never sent; nginx logs the same. */
     private static final int CLIENT_LEFT = 499;
@@ -250,13 +255,8 @@ public final class RequestPipeline {
                 answer(exchange, bodyError(e));
             }
             closeConnection(context);
-        } catch (UncheckedIOException e) {
-            answer(exchange, bodyError(e.getCause()));
-        } catch (IOException e) {
-            answer(exchange, bodyError(e));
-        } catch (RuntimeException | Error e) {
-            LOG.error("request failed because of a bug", e);
-            answer(exchange, frontEnd.error(FrontEnd.Failure.BUG));
+        } catch (IOException | RuntimeException | Error e) {
+            answer(exchange, otherError(exchange, e));
         } finally {
             exchange.releaseBuffer();
             exchange.slotOwner().ifPresent(slots::release);
@@ -310,6 +310,31 @@ public final class RequestPipeline {
 
     void releaseBuffer(String client, int kib) {
         bufferKib.release(client, kib);
+    }
+
+    private HttpError otherError(HttpExchange exchange, Throwable failure) {
+        Optional<Throwable> allocation = Overload.failedAllocation(failure);
+        if (allocation.isPresent()) {
+            String reason = Reasons.of(allocation.get());
+            LOG.warn("request failed: {}", reason);
+            // The allocation may have failed after a change was committed.
+            boolean mayChange = !SAFE_METHODS.contains(exchange.context().req().getMethod());
+            return clusterError(new MoorageException(
+                    ErrorCode.ERROR_CODE_SLOW_DOWN,
+                    "this server is overloaded (" + reason + ")",
+                    0,
+                    mayChange,
+                    Duration.ofSeconds(1),
+                    failure));
+        }
+        if (failure instanceof UncheckedIOException unchecked) {
+            return bodyError(unchecked.getCause());
+        }
+        if (failure instanceof IOException io) {
+            return bodyError(io);
+        }
+        LOG.error("request failed because of a bug", failure);
+        return frontEnd.error(FrontEnd.Failure.BUG);
     }
 
     private HttpError clusterError(MoorageException e) {
