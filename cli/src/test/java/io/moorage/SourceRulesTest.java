@@ -118,6 +118,13 @@ class SourceRulesTest {
                 .containsOnly("DurationText", "Units");
     }
 
+    @Test
+    void periodicTasksSurviveTheirFailures() {
+        assertThat(classesWith(Pattern.compile("new ScheduledThreadPoolExecutor\\(|Executors\\.new\\w*Scheduled")))
+                .as("use Timers, except in tools for tests and in modules that cannot import it")
+                .containsOnly("Timers", "Healer", "TestKeyHolder", "WatchedPool", "WatchStreams");
+    }
+
     private static List<String> classesWith(Pattern code) {
         return SOURCES.entrySet().stream()
                 .filter(source -> code.matcher(source.getValue()).find())

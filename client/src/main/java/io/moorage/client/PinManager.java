@@ -1,7 +1,7 @@
 package io.moorage.client;
 
 import io.moorage.client.rpc.GroupCalls;
-import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.Timers;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.PinKind;
@@ -27,8 +27,7 @@ public final class PinManager implements AutoCloseable {
     private static final Duration RENEWAL = Duration.ofSeconds(25);
 
     private final GroupCalls calls;
-    private final ScheduledThreadPoolExecutor renewals =
-            new ScheduledThreadPoolExecutor(1, DaemonThreads.named("reader-pins"));
+    private final ScheduledThreadPoolExecutor renewals = Timers.named("reader-pins");
 
     PinManager(GroupCalls calls) {
         this.calls = calls;

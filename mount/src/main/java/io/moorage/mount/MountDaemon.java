@@ -134,7 +134,7 @@ public final class MountDaemon implements AutoCloseable {
             for (ServedMount mount : mounts.values()) {
                 try {
                     mount.tick();
-                } catch (RuntimeException e) {
+                } catch (RuntimeException | OutOfMemoryError e) {
                     LOG.error("The periodic work of a mount has failed", e);
                 }
             }
@@ -166,7 +166,7 @@ public final class MountDaemon implements AutoCloseable {
                 answer = answer(request);
             } catch (MountException e) {
                 answer = ControlMessage.of(e);
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
                 LOG.error("The request '{}' has failed", request.type(), e);
                 answer = ControlMessage.of(new MountException(Kind.FAILED, Reasons.of(e)));
             }

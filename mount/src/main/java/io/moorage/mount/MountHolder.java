@@ -375,7 +375,7 @@ public final class MountHolder implements AutoCloseable {
                 while (!closed) {
                     handle(ControlMessage.receive(events, null));
                 }
-            } catch (IOException | MountException | RuntimeException e) {
+            } catch (IOException | MountException | RuntimeException | OutOfMemoryError e) {
                 LOG.trace("No connection to the daemon", e);
             }
             connected = false;

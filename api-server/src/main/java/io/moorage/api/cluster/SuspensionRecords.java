@@ -7,10 +7,10 @@ import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.SystemRecords.Versioned;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.client.MoorageException;
-import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.TaskHealth;
+import io.moorage.protocol.Timers;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
@@ -22,7 +22,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.NullMarked;
@@ -107,8 +106,7 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
     /** What this server has seen and not stored yet, by person. The positions of these entries mean nothing. */
     private final ConcurrentMap<String, History> unsaved = new ConcurrentHashMap<>();
 
-    private final ScheduledExecutorService saver =
-            new ScheduledThreadPoolExecutor(1, DaemonThreads.named("suspensions"));
+    private final ScheduledExecutorService saver = Timers.named("suspensions");
     private final AtomicBoolean isSaveDue = new AtomicBoolean();
     private final TaskHealth health = new TaskHealth("storing suspensions", System::nanoTime);
 
@@ -156,7 +154,7 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
     private void trySave(String person) {
         try {
             save(person);
-        } catch (MoorageException e) {
+        } catch (MoorageException | OutOfMemoryError e) {
             LOG.debug("cannot store a suspension; retrying: {}", Reasons.of(e));
         }
     }

@@ -10,9 +10,9 @@ import io.moorage.api.limits.TrafficMeter.Counts;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.SystemRecords.Versioned;
 import io.moorage.api.volumes.VolumeAccess;
-import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.TaskHealth;
+import io.moorage.protocol.Timers;
 import io.moorage.sdk.model.TrafficReport;
 import io.moorage.sdk.model.TrafficReport.Growth;
 import io.moorage.sdk.model.TrafficReport.Point;
@@ -30,7 +30,6 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -91,8 +90,7 @@ public final class TrafficHistory implements AutoCloseable {
     private final SystemRecords<SpaceSamples> spaceRecord;
 
     /** One thread ends minutes, the other reads for {@link #overview}. */
-    private final ScheduledExecutorService threads =
-            Executors.newScheduledThreadPool(2, DaemonThreads.named("traffic-history"));
+    private final ScheduledExecutorService threads = Timers.named("traffic-history", 2);
 
     @GuardedBy("this")
     private final NavigableMap<Long, Counts> minutes = new TreeMap<>();
@@ -141,8 +139,11 @@ public final class TrafficHistory implements AutoCloseable {
     public void start() {
         threads.schedule(
                 () -> {
-                    endMinute();
-                    start();
+                    try {
+                        endMinute();
+                    } finally {
+                        start();
+                    }
                 },
                 MINUTE_MS - clock.millis() % MINUTE_MS + 100,
                 TimeUnit.MILLISECONDS);
@@ -159,7 +160,7 @@ public final class TrafficHistory implements AutoCloseable {
         try {
             book(ended).ifPresent(own -> publish(own, ended));
             health.succeed();
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | OutOfMemoryError e) {
             health.fail(Reasons.of(e));
             LOG.debug("cannot share the traffic of this server; the next minute with traffic does: {}", Reasons.of(e));
         }

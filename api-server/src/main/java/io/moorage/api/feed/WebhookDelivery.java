@@ -16,9 +16,9 @@ import io.moorage.client.kv.Election;
 import io.moorage.client.kv.Kv.ChangeSet;
 import io.moorage.client.kv.Lock;
 import io.moorage.client.kv.Position;
-import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.SharedLimit;
+import io.moorage.protocol.Timers;
 import io.moorage.protocol.v1.ErrorCode;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -91,8 +91,7 @@ public final class WebhookDelivery implements AutoCloseable {
         this.volumes = volumes;
         this.webhooks = new SystemRecords<>(volumes, Webhook.RECORDS, Webhook.class).forPolling();
         this.progresses = new SystemRecords<>(volumes, Webhook.Progress.RECORDS, Webhook.Progress.class).forPolling();
-        this.executor =
-                new ScheduledThreadPoolExecutor(SharedLimit.withReserve(THREADS) + 1, DaemonThreads.named("webhooks"));
+        this.executor = Timers.named("webhooks", SharedLimit.withReserve(THREADS) + 1);
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
@@ -166,7 +165,7 @@ public final class WebhookDelivery implements AutoCloseable {
         } catch (MoorageException e) {
             LOG.debug("webhook {}: {}", name, e.getMessage());
             pause = POLL_MS;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | OutOfMemoryError e) {
             LOG.warn("delivery to webhook {} failed; retrying", name, e);
             pause = POLL_MS;
         } finally {

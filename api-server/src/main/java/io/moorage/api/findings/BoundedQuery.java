@@ -60,7 +60,7 @@ final class BoundedQuery<T> {
     private void ask() {
         try {
             last = new Answer<>(source.get(), nanoClock.getAsLong());
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | OutOfMemoryError e) {
             LOG.warn("cannot determine the findings", e);
             last = null;
         }

@@ -6,15 +6,14 @@ import io.moorage.admin.findings.Symptom;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.client.MoorageException;
-import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.TimeScale;
+import io.moorage.protocol.Timers;
 import io.moorage.protocol.v1.Consistency;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -43,8 +42,7 @@ public final class ServerSymptoms implements AutoCloseable {
     private final SystemRecords<Report> reports;
     private final Supplier<List<Symptom>> own;
     private final InstantSource clock;
-    private final ScheduledExecutorService timer =
-            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("server-symptoms"));
+    private final ScheduledExecutorService timer = Timers.named("server-symptoms");
 
     /** Whether this server may have a record. Only {@link #share} uses it. */
     private boolean hasRecord;
@@ -61,8 +59,11 @@ public final class ServerSymptoms implements AutoCloseable {
     public void start() {
         timer.schedule(
                 () -> {
-                    share();
-                    start();
+                    try {
+                        share();
+                    } finally {
+                        start();
+                    }
                 },
                 (hasRecord ? TROUBLED_PAUSE : HEALTHY_PAUSE).toMillis(),
                 TimeUnit.MILLISECONDS);

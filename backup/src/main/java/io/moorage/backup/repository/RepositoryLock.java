@@ -2,13 +2,12 @@ package io.moorage.backup.repository;
 
 import io.moorage.objectstore.RetainedException;
 import io.moorage.objectstore.Target;
-import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.Timers;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.util.Optional;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -51,8 +50,7 @@ final class RepositoryLock implements AutoCloseable {
     private final RepositoryFiles files;
     private final Target target;
     private final boolean exclusive;
-    private final ScheduledExecutorService renewals =
-            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("repository-lock"));
+    private final ScheduledExecutorService renewals = Timers.named("repository-lock");
     private String name;
     private Instant writtenAt;
 

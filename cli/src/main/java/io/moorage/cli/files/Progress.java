@@ -3,9 +3,8 @@ package io.moorage.cli.files;
 import io.moorage.cli.Console;
 import io.moorage.cli.Units;
 import io.moorage.protocol.ByteSize;
-import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.Timers;
 import java.time.Duration;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,7 +36,7 @@ public final class Progress implements AutoCloseable {
         this.console = console;
         this.task = task;
         if (visible && console.terminal()) {
-            timer = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("progress"));
+            timer = Timers.named("progress");
             timer.scheduleAtFixedRate(this::draw, FIRST_DRAW_MS, DRAW_INTERVAL_MS, TimeUnit.MILLISECONDS);
         } else {
             timer = null;

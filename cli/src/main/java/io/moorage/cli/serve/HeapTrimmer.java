@@ -1,8 +1,7 @@
 package io.moorage.cli.serve;
 
-import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.Timers;
 import java.time.Duration;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -47,7 +46,7 @@ final class HeapTrimmer {
                 Runtime.getRuntime().maxMemory(),
                 () -> ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO),
                 System::gc);
-        Future<?> unused = Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("heap-trimmer"))
+        Future<?> unused = Timers.named("heap-trimmer")
                 .scheduleWithFixedDelay(trimmer::step, 1, 1, TimeUnit.SECONDS);
     }
 

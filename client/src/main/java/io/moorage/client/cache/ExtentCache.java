@@ -12,6 +12,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.form.ExtentDecoder;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Timers;
 import io.moorage.protocol.v1.Extent;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -27,7 +28,6 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
@@ -111,8 +111,7 @@ public final class ExtentCache implements MeterBinder, AutoCloseable {
                 DaemonThreads.named("cache-disk"),
                 new ThreadPoolExecutor.DiscardPolicy());
         ExtentCache cache = new ExtentCache(settings, Ticker.systemTicker(), writer, FILL_WAIT);
-        ScheduledExecutorService timer =
-                Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("cache-expiry"));
+        ScheduledExecutorService timer = Timers.named("cache-expiry");
         Future<?> unused =
                 timer.scheduleWithFixedDelay(cache::removeExpired, CLEANUP_SECONDS, CLEANUP_SECONDS, TimeUnit.SECONDS);
         cache.threads.addAll(List.of(timer, writer));

@@ -3,6 +3,7 @@ package io.moorage.client.kv;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.Timers;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
 import java.util.concurrent.ExecutorService;
@@ -22,7 +23,7 @@ public final class LeaseRenewer implements AutoCloseable {
     /** Longest wait for the end of a lease that is closed; after that it expires. */
     private static final Duration REVOKE_TIMEOUT = Duration.ofSeconds(3);
 
-    private final ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, DaemonThreads.named("leases"));
+    private final ScheduledThreadPoolExecutor timer = Timers.named("leases");
     /** Separate from the timer, so that a call that hangs does not delay the renewals of other leases. */
     private final ExecutorService renewals = Executors.newCachedThreadPool(DaemonThreads.named("leases"));
 
@@ -71,7 +72,12 @@ public final class LeaseRenewer implements AutoCloseable {
 
         private void startRenewal() {
             if (!ended && renewing.compareAndSet(false, true)) {
-                renewals.execute(this::renew);
+                try {
+                    renewals.execute(this::renew);
+                } catch (OutOfMemoryError e) {
+                    renewing.set(false);
+                    throw e;
+                }
             }
         }
 

@@ -6,8 +6,8 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.protocol.ColdPlaces;
-import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.Timers;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.NoteReads;
@@ -17,7 +17,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -44,8 +43,7 @@ public final class ReadReporter implements AutoCloseable {
             .expireAfterWrite(ColdPlaces.READ_TIME_PRECISION)
             .<Long, Boolean>build()
             .asMap());
-    private final ScheduledExecutorService timer =
-            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("read-times"));
+    private final ScheduledExecutorService timer = Timers.named("read-times");
 
     public ReadReporter(GroupCalls calls) {
         this.calls = calls;

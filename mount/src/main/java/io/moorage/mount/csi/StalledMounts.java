@@ -66,7 +66,7 @@ final class StalledMounts {
                 }
             }
             releaseUnused(stalled);
-        } catch (IOException | MountException | RuntimeException e) {
+        } catch (IOException | MountException | RuntimeException | OutOfMemoryError e) {
             LOG.warn("Cannot check the stalled mounts: {}", Reasons.of(e));
         }
     }

@@ -333,7 +333,7 @@ final class LogSender implements Closeable {
                                 .getProgress());
             } catch (Errno e) {
                 refuse(batch, e);
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
                 LOG.error("Cannot send the log in {}", mount.directory(), e);
                 refuse(batch, new Errno(Errno.EIO, Reasons.of(e)));
             }

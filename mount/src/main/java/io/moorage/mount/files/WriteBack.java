@@ -323,7 +323,7 @@ final class WriteBack {
             discard(batch);
         } catch (Errno e) {
             drop(file, e);
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
             LOG.error("Cannot send a batch of {}", spool, e);
             drop(file, new Errno(Errno.EIO, Reasons.of(e)));
         }

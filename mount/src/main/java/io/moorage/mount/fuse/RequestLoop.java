@@ -262,7 +262,7 @@ final class RequestLoop {
         } catch (Errno e) {
             LOG.debug("Request {} on node {}: errno {} {}", request.opcode(), request.node(), e.number(), e.reason());
             fail(request, e.number());
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
             LOG.error("Request {} on node {} has failed", request.opcode(), request.node(), e);
             mount.warnings().accept("a call has failed with an I/O error: " + Reasons.of(e));
             fail(request, Errno.EIO);

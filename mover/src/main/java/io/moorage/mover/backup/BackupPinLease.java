@@ -4,7 +4,7 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
-import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.Timers;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.ErrorCode;
@@ -13,7 +13,6 @@ import io.moorage.protocol.v1.PinKind;
 import io.moorage.protocol.v1.ReleasePin;
 import io.moorage.protocol.v1.RenewPin;
 import java.time.Duration;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
@@ -33,8 +32,7 @@ final class BackupPinLease {
     private final MoorageClient client;
     private final VolumeRef volume;
     private final String name;
-    private final ScheduledExecutorService renewals =
-            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("backup-pin"));
+    private final ScheduledExecutorService renewals = Timers.named("backup-pin");
 
     /** @param uid of the resource that asks for the backup */
     BackupPinLease(MoorageClient client, VolumeRef volume, String uid) {

@@ -163,7 +163,11 @@ public final class JobRunner implements AutoCloseable {
             if (record.hasTurn
                     || turns.add(record.job.lane(), 1) < record.job.kind().atOnce()) {
                 record.begin(now);
-                threads.execute(() -> step(record));
+                try {
+                    threads.execute(() -> step(record));
+                } catch (OutOfMemoryError e) {
+                    finishStep(record, Next.MORE, e, record.describe().getDoneBytes());
+                }
             }
         }
         return Duration.ofNanos(sleepNanos);

@@ -145,7 +145,11 @@ public final class IdentityLender {
             if (!isRunning && !clock.instant().isBefore(nextRequest)) {
                 isRunning = true;
                 waitsUntilNanos = System.nanoTime() + MAX_WAIT.toNanos();
-                executor.execute(this::request);
+                try {
+                    executor.execute(this::request);
+                } catch (OutOfMemoryError e) {
+                    finish(null, Reasons.of(e));
+                }
             }
             if (validLoan().isEmpty() && failure == null && !lacksIdentity) {
                 awaitRequest();
@@ -180,7 +184,7 @@ public final class IdentityLender {
         private void request() {
             try {
                 finish(tokens.request(grants, key.namespace(), key.location()).orElse(null), null);
-            } catch (IOException | RuntimeException e) {
+            } catch (IOException | RuntimeException | OutOfMemoryError e) {
                 String reason = Reasons.of(e);
                 LOG.warn(
                         "cannot lend the identity to namespace {} for {}: {}", key.namespace(), key.location(), reason);

@@ -3,13 +3,12 @@ package io.moorage.api.s3.bucket;
 import io.moorage.api.s3.bucket.FormerBuckets.FormerBucket;
 import io.moorage.api.volumes.VolumeSettings;
 import io.moorage.client.MoorageException;
-import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.TaskHealth;
+import io.moorage.protocol.Timers;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -32,8 +31,7 @@ public final class BucketUpgrade implements AutoCloseable {
 
     private final FormerBuckets former;
     private final VolumeSettings volumes;
-    private final ScheduledExecutorService timer =
-            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("bucket-upgrade"));
+    private final ScheduledExecutorService timer = Timers.named("bucket-upgrade");
     /** Problems that are in the log already. Used by the timer's thread. */
     private final Set<String> logged = new HashSet<>();
 
@@ -66,7 +64,7 @@ public final class BucketUpgrade implements AutoCloseable {
         } catch (MoorageException e) {
             LOG.debug("cannot list the buckets of an earlier release yet: {}", e.getMessage());
             failure = Reasons.of(e);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | OutOfMemoryError e) {
             logOnce("cannot read the buckets of an earlier release; retrying", e);
         }
         if (failure.isEmpty()) {
@@ -92,7 +90,7 @@ public final class BucketUpgrade implements AutoCloseable {
         }
     }
 
-    private void logOnce(String message, RuntimeException e) {
+    private void logOnce(String message, Throwable e) {
         failure = message + ": " + Reasons.of(e);
         if (logged.add(message)) {
             LOG.warn("{}: {}", message, e.toString());

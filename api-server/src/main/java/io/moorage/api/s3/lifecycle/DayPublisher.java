@@ -2,12 +2,11 @@ package io.moorage.api.s3.lifecycle;
 
 import io.moorage.admin.lifecycle.LifecycleDay;
 import io.moorage.api.volumes.VolumeAccess;
-import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.TaskHealth;
+import io.moorage.protocol.Timers;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.NullMarked;
@@ -22,8 +21,7 @@ public final class DayPublisher implements AutoCloseable {
     private final VolumeAccess volumes;
     private final Duration day;
     private final TaskHealth health = new TaskHealth("recording s3.day-seconds for the mover", System::nanoTime);
-    private final ScheduledExecutorService timer =
-            Executors.newSingleThreadScheduledExecutor(DaemonThreads.named("lifecycle-day"));
+    private final ScheduledExecutorService timer = Timers.named("lifecycle-day");
 
     public DayPublisher(VolumeAccess volumes, Duration day) {
         this.volumes = volumes;
@@ -46,7 +44,7 @@ public final class DayPublisher implements AutoCloseable {
         try {
             LifecycleDay.write(volumes.system(), day);
             health.succeed();
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
             health.fail(Reasons.of(e));
             LOG.debug("cannot record s3.day-seconds for the mover; retrying: {}", Reasons.of(e));
         }

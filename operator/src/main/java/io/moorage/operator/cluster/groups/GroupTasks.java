@@ -109,7 +109,7 @@ public final class GroupTasks implements AutoCloseable {
         try {
             on.execute(() -> run(states, subject, description, task, onEnd));
             return true;
-        } catch (RejectedExecutionException e) {
+        } catch (RejectedExecutionException | OutOfMemoryError e) {
             end(states, subject, false);
             return false;
         }
