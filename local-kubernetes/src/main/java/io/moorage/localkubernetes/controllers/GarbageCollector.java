@@ -11,14 +11,20 @@ import io.moorage.localkubernetes.server.ResourceStore.Key;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
- * Deletes resources whose owners are gone, the contents of deleted namespaces, and events that are older than an hour.
- * It also completes deletions with propagationPolicy Foreground and Orphan, and keeps the phase of namespaces.
+ * Deletes resources whose owners are gone, the contents of deleted namespaces, and events that are older than an hour
+ * or not among the latest {@link #MAX_EVENTS}. It also completes deletions with propagationPolicy Foreground and Orphan,
+ * and keeps the phase of namespaces.
  */
 final class GarbageCollector implements ControlLoop.Controller {
+    /** An event takes about 6 KiB of the heap. */
+    static final int MAX_EVENTS = 1_000;
+
     private static final String NAMESPACES = "namespaces";
     /** Keeps a namespace until it is empty. */
     private static final String NAMESPACE_FINALIZER = "kubernetes";
@@ -142,10 +148,15 @@ final class GarbageCollector implements ControlLoop.Controller {
 
     private void deleteOldEvents() {
         Instant oldest = clock.instant().minus(EVENT_TTL);
-        for (ObjectNode event : api.list("events")) {
+        List<ObjectNode> events = api.list("events").stream()
+                .sorted(Comparator.comparingLong(
+                        event -> event.at("/metadata/resourceVersion").asLong()))
+                .toList();
+        int surplus = events.size() - MAX_EVENTS;
+        for (ObjectNode event : events) {
             String time = event.path("lastTimestamp")
                     .asText(event.at("/metadata/creationTimestamp").asText());
-            if (Instant.parse(time).isBefore(oldest)) {
+            if (surplus-- > 0 || Instant.parse(time).isBefore(oldest)) {
                 api.delete("events", event, RequestOptions.Delete.DEFAULT);
             }
         }

@@ -1,5 +1,6 @@
 package io.moorage.localkubernetes.server;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,6 +33,12 @@ import org.slf4j.LoggerFactory;
 public final class ResourceStore implements AutoCloseable {
     /** Changes that are kept for watches; a watch that is further behind gets 410 Gone and lists again. */
     static final int MAX_RECENT_CHANGES = 2_000;
+
+    /** Bounds the heap of those changes too. Each holds whole resources, of about 20 KiB for a Volume. */
+    static final long MAX_RECENT_BYTES = 8L * 1024 * 1024;
+
+    /** Heap of a JSON node without its text, and of its entry in its parent. */
+    private static final int NODE_BYTES = 128;
 
     private static final long REWRITE_ABOVE_BYTES = 8L * 1024 * 1024;
     private static final int REWRITE_FACTOR = 4;
@@ -70,6 +77,7 @@ public final class ResourceStore implements AutoCloseable {
     /** Version of the newest change that is no longer in {@link #recent}. */
     private long forgottenVersion;
 
+    private long recentBytes;
     private long rewrittenBytes;
     private long numberToForce;
 
@@ -171,13 +179,28 @@ public final class ResourceStore implements AutoCloseable {
 
     private void publish(Change change) {
         recent.addLast(change);
-        if (recent.size() > MAX_RECENT_CHANGES) {
-            forgottenVersion = recent.removeFirst().version();
+        recentBytes += heapBytes(change.before()) + heapBytes(change.after());
+        while (recent.size() > MAX_RECENT_CHANGES || recentBytes > MAX_RECENT_BYTES) {
+            Change oldest = recent.removeFirst();
+            recentBytes -= heapBytes(oldest.before()) + heapBytes(oldest.after());
+            forgottenVersion = oldest.version();
         }
         listeners.forEach(listener -> listener.accept(change));
         if (log.size() > REWRITE_ABOVE_BYTES && log.size() > REWRITE_FACTOR * rewrittenBytes) {
             rewrite();
         }
+    }
+
+    /** Estimates the heap that a tree takes; 0 for null. */
+    private static long heapBytes(JsonNode tree) {
+        if (tree == null) {
+            return 0;
+        }
+        long bytes = NODE_BYTES + (tree.isTextual() ? tree.textValue().length() : 0);
+        for (JsonNode child : tree) {
+            bytes += heapBytes(child);
+        }
+        return bytes;
     }
 
     /** Compacts the log to one line for each resource. */

@@ -113,6 +113,22 @@ class ResourceStoreTest {
     }
 
     @Test
+    void changesOfLargeResourcesAreForgottenSooner() throws IOException {
+        String text = "x".repeat((int) ResourceStore.MAX_RECENT_BYTES / 16);
+        try (ResourceStore store = open()) {
+            long old = store.version();
+            for (int i = 0; i < 10; i++) {
+                store.put(KEY, object(i).put("text", text));
+                store.remove(KEY);
+            }
+            assertThat(store.listen(old, change -> {})).isFalse();
+            List<ResourceStore.Change> seen = new ArrayList<>();
+            assertThat(store.listen(store.version() - 15, seen::add)).isTrue();
+            assertThat(seen).hasSize(15);
+        }
+    }
+
+    @Test
     void listenerThatIsTooFarBehindIsRefused() throws IOException {
         try (ResourceStore store = open()) {
             long old = store.version();
