@@ -79,7 +79,7 @@ class ReferenceTest {
         });
 
         String reference = SettingReference.generate(serve);
-        assertThat(reference).contains("| `raft.log-segment-bytes` | 32Mi | 8Mi to 1Gi |", "| `server.port` | 8000 |");
+        assertThat(reference).contains("| `raft.max-queued-bytes` | 32Mi | 1Mi to 1Gi |", "| `server.port` | 8000 |");
         write("settings", reference);
     }
 

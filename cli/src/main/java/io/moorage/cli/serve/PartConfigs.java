@@ -63,9 +63,8 @@ final class PartConfigs {
                 Long.toString(Math.min(16 * MIB, HEAP_BYTES / 16)),
                 "memory.write-buffer-bytes",
                 Long.toString(Math.max(4 * MIB, HEAP_BYTES / 16)),
-                // Ratis keeps the open segment and two more on the heap.
                 "raft.log-segment-bytes",
-                "8MiB",
+                Long.toString(NodeConfig.Raft.defaultSegmentBytes(HEAP_BYTES)),
                 "raft.max-queued-bytes",
                 Long.toString(HEAP_BYTES / 16));
         Map<String, String> dictated = Map.of(

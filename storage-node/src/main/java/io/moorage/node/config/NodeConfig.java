@@ -1,5 +1,6 @@
 package io.moorage.node.config;
 
+import com.google.common.primitives.Longs;
 import io.moorage.protocol.InProcess;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
@@ -94,7 +95,23 @@ public record NodeConfig(
             int maxBatchCommands,
             int maxBatchBytes,
             int maxInFlightBatches,
-            long maxQueuedBytes) {}
+            long maxQueuedBytes) {
+        /**
+         * Returns the default size of a log file: a 64th of the heap, from 1 to 32 MiB. Ratis keeps two files of each replica on the heap,
+         * where the smallest entries take four times their size.
+         */
+        public static long defaultSegmentBytes(long heapBytes) {
+            return Longs.constrainToRange(Math.round(heapBytes / 64.0 / MIB), 1, 32) * MIB;
+        }
+
+        /**
+         * Returns the default number of entries between snapshots. Ratis keeps about 220 bytes of each entry on the heap until a snapshot
+         * purges it, so these entries take at most a 45th of the heap for each replica.
+         */
+        static long defaultSnapshotEntries(long heapBytes) {
+            return Math.min(50_000, heapBytes / 10_000);
+        }
+    }
 
     /**
      * @param blockCacheBytes RocksDB block cache, shared by all groups
@@ -144,6 +161,7 @@ public record NodeConfig(
 
     private static NodeConfig build(ConfigSource settings) {
         String bind = settings.text("network.bind", "0.0.0.0", "Address to listen on.");
+        long heapBytes = Runtime.getRuntime().maxMemory();
         return new NodeConfig(
                 new Node(
                         name(settings),
@@ -214,12 +232,13 @@ public record NodeConfig(
                                 "Log that a restart replays at most, plus the writes during the last flush."),
                         settings.number(
                                 "raft.snapshot-log-entries",
-                                50_000,
+                                Raft.defaultSnapshotEntries(heapBytes),
                                 100,
                                 Long.MAX_VALUE,
                                 "Entries between two Raft snapshots, after which older log files are"
                                         + " deleted. The state is also flushed every 2,000 entries, so a restart"
-                                        + " replays about that many at most."),
+                                        + " replays about that many at most. Default: one for each 10 kB of the heap,"
+                                        + " and at most 50,000."),
                         settings.number(
                                 "raft.preserve-log-entries",
                                 4096,
@@ -231,10 +250,11 @@ public record NodeConfig(
                                         + " date, each snapshot deletes the log up to the previous one, and a node that stops keeps only its last log file."),
                         settings.size(
                                 "raft.log-segment-bytes",
-                                32 * MIB,
-                                8 * MIB,
+                                Raft.defaultSegmentBytes(heapBytes),
+                                MIB,
                                 1024 * MIB,
-                                "Size of a log file. Logs are deleted in whole files."),
+                                "Size of a log file. Logs are deleted in whole files, and each replica keeps two on"
+                                        + " the heap. Default: a 64th of the heap, and at most 32 MiB."),
                         (int) settings.number("raft.max-batch-commands", 1024, 1, 4096, "Commands in one log entry."),
                         (int) settings.size(
                                 "raft.max-batch-bytes",

@@ -29,6 +29,14 @@ class NodeConfigTest {
         assertThat(storage.reserveBytesOf(1L << 40)).isEqualTo(1L << 30);
     }
 
+    /** The JVM reports a little less than -Xmx: 123 MiB of 128, and 494 of 512. */
+    @ParameterizedTest
+    @CsvSource({"16, 1, 1677", "123, 2, 12897", "494, 8, 50000", "65536, 32, 50000"})
+    void logOnTheHeapShrinksWithTheHeap(long heapMiB, long segmentMiB, long snapshotEntries) {
+        assertThat(NodeConfig.Raft.defaultSegmentBytes(heapMiB << 20)).isEqualTo(segmentMiB << 20);
+        assertThat(NodeConfig.Raft.defaultSnapshotEntries(heapMiB << 20)).isEqualTo(snapshotEntries);
+    }
+
     @Test
     void environmentOverridesFileAndAliasesAreAccepted() throws Exception {
         Path file = directory.resolve("node.yaml");
@@ -86,7 +94,7 @@ class NodeConfigTest {
         "raft.election-timeout, 9223372036854775807d, 300ms to 1m",
         "raft.max-batch-commands, 4097, 1 to 4096",
         "raft.max-batch-bytes, 5MiB, 64.0 KiB to 4.0 MiB",
-        "raft.log-segment-bytes, 1MiB, 8.0 MiB to 1.0 GiB",
+        "raft.log-segment-bytes, 512KiB, 1.0 MiB to 1.0 GiB",
         "raft.max-queued-bytes, 16777217TiB, 1.0 MiB to 1.0 GiB",
         "raft.snapshot-log-entries, 99, 100 to 9223372036854775807",
     })

@@ -19,6 +19,19 @@ class RatisSettingsTest {
         assertThat(RatisSettings.maxReplicas(directMiB << 20)).isEqualTo(replicas);
     }
 
+    @Test
+    void cachedLogOfAReplicaIsASmallPartOfTheHeap() throws Exception {
+        RaftProperties properties = RatisSettings.of(
+                NodeConfig.load(null, Map.of("NODE_ID", "n", "STORAGE_ROOT", "/data", "MOORAGE_NETWORK_BIND", "127.0.0.1")),
+                Path.of("raft"),
+                Path.of("removed"));
+
+        long segmentBytes = RaftServerConfigKeys.Log.segmentSizeMax(properties).getSize();
+        assertThat(segmentBytes).isLessThan(Runtime.getRuntime().maxMemory() / 48);
+        assertThat(RaftServerConfigKeys.Log.segmentCacheSizeMax(properties).getSize())
+                .isLessThan(2 * segmentBytes);
+    }
+
     /** By default Ratis closes its server after the process was paused for a minute, and nothing would start it again. */
     @Test
     void serverSurvivesAWeekendOfSleep() throws Exception {
