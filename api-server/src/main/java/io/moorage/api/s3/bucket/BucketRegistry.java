@@ -2,12 +2,14 @@ package io.moorage.api.s3.bucket;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.github.benmanes.caffeine.cache.Ticker;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.api.volumes.VolumeSettings;
 import io.moorage.api.volumes.VolumeSettings.DescribedVolume;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -15,17 +17,28 @@ import java.util.regex.Pattern;
 /** The buckets of the cluster, which are its volumes. Look-ups are cheap, because the volumes are watched. Thread-safe. */
 public final class BucketRegistry {
     private static final int MAX_CACHED = 10_000;
+    /** Without it, the buckets of deleted volumes would fill the cache. */
+    private static final Duration MAX_AGE = Duration.ofMinutes(1);
+
     private static final Pattern NAME = Pattern.compile("[a-z0-9](?:[a-z0-9.-]{1,61})[a-z0-9]");
     private static final Pattern IPV4 = Pattern.compile("\\d+\\.\\d+\\.\\d+\\.\\d+");
 
     private final VolumeSettings settings;
     private final VolumeAccess volumes;
     private final ApiConfig.S3 config;
-    /** Keeps parsed policies for as long as the resource does not change. */
-    private final Cache<String, Bucket> known =
-            Caffeine.newBuilder().maximumSize(MAX_CACHED).build();
+    /** Keeps parsed policies until the resource changes, or for {@link #MAX_AGE}. */
+    private final Cache<String, Bucket> known;
 
     public BucketRegistry(VolumeSettings settings, VolumeAccess volumes, ApiConfig.S3 config) {
+        this(settings, volumes, config, Ticker.systemTicker());
+    }
+
+    BucketRegistry(VolumeSettings settings, VolumeAccess volumes, ApiConfig.S3 config, Ticker ticker) {
+        this.known = Caffeine.newBuilder()
+                .maximumSize(MAX_CACHED)
+                .expireAfterWrite(MAX_AGE)
+                .ticker(ticker)
+                .build();
         this.config = config;
         this.settings = settings;
         this.volumes = volumes;
