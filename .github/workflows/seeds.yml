@@ -30,6 +30,7 @@ jobs:
           - {name: second-site, run: bench/second-site.sh docs}
           - {name: seeds, run: LANES=$(nproc) bench/seeds.sh 1h}
           - {name: small-files, run: bench/small-files.sh}
+          - {name: soak, run: bench/soak.py}
           - {name: troubles, run: bench/troubles.sh, root: true, packages: faketime prometheus rsync}
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
