@@ -44,6 +44,8 @@ class ObjectsAndKeys(S3Store):
 
 
 class Moorage(ObjectsAndKeys):
+    up_options: tuple[str, ...] = ()
+
     def __init__(
         self, directory: Path, port: int, name: str, launcher: Path, nodes: int, variables: dict[str, str]
     ) -> None:
@@ -67,7 +69,8 @@ class Moorage(ObjectsAndKeys):
         return self.version_from(r"(\d.*)", self._launcher, "--version")
 
     def start(self) -> None:
-        self.run(self._launcher, "up", "--nodes", str(self._nodes), "--port-base", str(self.port), "--volume", BUCKET)
+        options = ("--nodes", str(self._nodes), "--port-base", str(self.port), "--volume", BUCKET, *self.up_options)
+        self.run(self._launcher, "up", *options)
         self.connect(self.port + S3_PORT_OFFSET, *self.create_user(), create_bucket=False)
         self.pids = {file.stem: int(file.read_text().split()[0]) for file in sorted(self._data.glob("run/*.pid"))}
 

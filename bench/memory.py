@@ -1,0 +1,258 @@
+#!/usr/bin/env python3
+"""Checks that each program lives within its memory under 400 clients, however many cores the machine seems to have.
+
+The clients write and read over REST and S3, or through a mount, while the mover makes a backup. Overload may be answered with 503.
+The check fails for any other error, wrong bytes, an OutOfMemoryError in a log, a process that ends, more anonymous memory than the
+limit of the program's container, or copies that are not whole soon afterwards. Needs Linux, Python 3.10, and FUSE for the mount.
+"""
+
+import argparse
+import contextlib
+import http.client
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from collections import Counter
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from compare import CHECKOUT, launcher, names, number
+from comparison import BenchError
+from comparison.moorage import Moorage, ObjectsAndKeys
+from comparison.request import HOST, Request
+from comparison.rows import KIB, MIB, Api
+from comparison.single import Serve
+from comparison.store import BUCKET
+
+SIZES = (8 * MIB, MIB, 60 * KIB, 4 * KIB)
+CONTENT = memoryview(os.urandom(max(SIZES) + MIB))
+REQUEST_SECONDS = 120
+HEALING_SECONDS = 120
+FAILED_ALLOCATION = re.compile(r"OutOf(Direct)?MemoryError")
+
+
+@dataclass(frozen=True)
+class Setup:
+    """`limits` has the MiB of each container, by a part of the name of its process."""
+
+    limits: dict[str, int]
+    # None for `serve`.
+    heap_mib: int | None
+    java_options: str = ""
+    through_mount: bool = False
+
+
+SETUPS = {
+    # Heap and buffers of the pods of API servers and movers. Those of a storage node are larger.
+    "pods": Setup({"node": 1024, "api": 768, "supervisor": 768}, 384, "-XX:MaxDirectMemorySize=153m"),
+    "up": Setup({}, 512),
+    "up-smallest": Setup({}, 128),
+    "serve": Setup({"serve": 768}, None, "-XX:MaxRAM=768m"),
+    "serve-smallest": Setup({"serve": 512}, None, "-XX:MaxRAM=512m"),
+    "mount": Setup({"daemon": 400}, None, through_mount=True),
+}
+
+
+@dataclass
+class Outcome:
+    answers: Counter[str] = field(default_factory=Counter)
+    peak_mib: dict[str, int] = field(default_factory=dict)
+    peak_threads: dict[str, int] = field(default_factory=dict)
+    faults: set[str] = field(default_factory=set)
+    lock: threading.Lock = field(default_factory=threading.Lock)
+
+    def count(self, answer: str) -> None:
+        with self.lock:
+            self.answers[answer] += 1
+
+
+def content(client: int, version: int) -> memoryview:
+    start = (client * 1009 + version) % MIB
+    return CONTENT[start : start + SIZES[client % len(SIZES)]]
+
+
+def use_http(store: ObjectsAndKeys, client: int, is_over: Callable[[], bool], outcome: Outcome) -> None:
+    key = f"load/{client}"
+    put, get = store.put(Api.OBJECTS, key, 0), store.get(Api.OBJECTS, key)
+    if client // len(SIZES) % 2:
+        headers = store.get(Api.KEYS, key).headers
+        put, get = (Request(store.port, it, f"/storage/volumes/{BUCKET}/files/{key}", headers) for it in ("PUT", "GET"))
+    connection = http.client.HTTPConnection(HOST, put.port, timeout=REQUEST_SECONDS)
+
+    def send(request: Request, body: memoryview | None) -> bytes | None:
+        """Returns None if the server is overloaded."""
+        # It may answer, and close the connection, before it has read the body.
+        with contextlib.suppress(BrokenPipeError, ConnectionResetError):
+            connection.request(request.method, request.target, body, request.headers)
+        response = connection.getresponse()
+        answer = response.read()
+        outcome.count(f"{request.method} {response.status}")
+        if response.status == 503 and response.getheader("Retry-After"):
+            connection.close()
+            time.sleep(1)
+            return None
+        if response.status // 100 != 2:
+            raise OSError(f"{request.method} was answered with {response.status}")
+        return answer
+
+    version = 0
+    with contextlib.closing(connection):
+        while not is_over():
+            version += 1
+            if send(put, content(client, version)) is not None:
+                for answer in (send(get, None), send(get, None)):
+                    if answer is not None and answer != content(client, version).tobytes():
+                        raise OSError("GET has returned other bytes")
+
+
+def use_mount(mount: Path, client: int, is_over: Callable[[], bool], outcome: Outcome) -> None:
+    version = 0
+    while not is_over():
+        version += 1
+        with (mount / str(client)).open("w+b") as file:
+            file.write(content(client, version))
+            file.flush()
+            os.fsync(file.fileno())
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+            file.seek(0)
+            if file.read() != content(client, version).tobytes():
+                raise OSError("a file has other bytes")
+        outcome.count("PUT 200")
+
+
+def watch(pids: dict[str, int], outcome: Outcome) -> None:
+    for name, pid in pids.items():
+        try:
+            status = dict(re.findall(r"(\w+):\s+(\d+)", Path(f"/proc/{pid}/status").read_text()))
+            outcome.peak_mib[name] = max(outcome.peak_mib.get(name, 0), int(status["RssAnon"]) // KIB)
+            outcome.peak_threads[name] = max(outcome.peak_threads.get(name, 0), int(status["Threads"]))
+        except (OSError, KeyError):
+            outcome.faults.add(f"{name} has ended")
+
+
+@contextlib.contextmanager
+def mounted(store: ObjectsAndKeys, program: str) -> Iterator[Path]:
+    path = store.directory / "mount"
+    path.mkdir()
+    store.run(program, "volume", "create", "work", "--mountable")
+    store.spawn("holder", program, "mount", f"--state-directory={store.directory}/state", "work", str(path))
+
+    def find_daemon() -> int:
+        if not path.is_mount():
+            raise OSError(f"{path} is not mounted")
+        return int(store.run("pgrep", "--parent", str(store.pids["holder"]), "--full", "MountDaemon"))
+
+    try:
+        store.pids["daemon"] = store.retry(find_daemon)
+        yield path
+    finally:
+        subprocess.run([program, "unmount", "--force", str(path)], env=store.environment, capture_output=True, check=False)
+
+
+def load(store: ObjectsAndKeys, setup: Setup, options: argparse.Namespace, outcome: Outcome) -> None:
+    program = str(options.moorage)
+    with contextlib.ExitStack() as running:
+        mount = running.enter_context(mounted(store, program)) if setup.through_mount else None
+        threads = running.enter_context(ThreadPoolExecutor(options.clients + 1))
+        end = time.monotonic() + options.seconds
+
+        def use(client: int) -> None:
+            if mount:
+                use_mount(mount, client, lambda: time.monotonic() > end, outcome)
+            else:
+                use_http(store, client, lambda: time.monotonic() > end, outcome)
+
+        def back_up() -> None:
+            time.sleep(options.seconds / 2)
+            store.run(program, "backup", "create", "work" if mount else BUCKET, f"--to=file://{store.directory}/backup")
+
+        tasks = [threads.submit(back_up), *(threads.submit(use, client) for client in range(options.clients))]
+        while not all(task.done() for task in tasks):
+            watch(store.pids, outcome)
+            time.sleep(0.2)
+        outcome.faults.update(repr(task.exception())[:300] for task in tasks if task.exception())
+
+
+def await_whole_copies(store: ObjectsAndKeys, program: str, volume: str) -> None:
+    deadline = time.monotonic() + HEALING_SECONDS
+    while True:
+        try:
+            store.run(program, "fsck", volume)
+            return
+        except OSError:
+            if time.monotonic() > deadline:
+                raise
+
+
+def check(setup: Setup, cores: int, directory: Path, options: argparse.Namespace) -> Outcome:
+    variables = {
+        "MOORAGE_DATA": str(directory / "data"),
+        "MOORAGE_JVM_OPTIONS": setup.java_options,
+        "JDK_JAVA_OPTIONS": f"-XX:ActiveProcessorCount={cores}",
+        # Without another limit, glibc makes eight arenas for each core.
+        "MALLOC_ARENA_TEST": str(8 * cores),
+    }
+    store: ObjectsAndKeys
+    if setup.heap_mib:
+        store = Moorage(directory, options.port_base, "Moorage", options.moorage, 3, variables)
+        store.up_options = (f"--heap={setup.heap_mib}",)
+    else:
+        store = Serve(directory, options.port_base, options.moorage, variables)
+    outcome = Outcome()
+    directory.mkdir()
+    try:
+        store.version()
+        store.require_free_ports()
+        store.start()
+        load(store, setup, options, outcome)
+        await_whole_copies(store, str(options.moorage), "work" if setup.through_mount else BUCKET)
+    except (BenchError, OSError) as error:
+        outcome.faults.add(str(error))
+    finally:
+        store.stop()
+    if not any(answer.startswith("PUT 2") for answer in outcome.answers):
+        outcome.faults.add("nothing was stored")
+    for log in (*directory.glob("**/*.log"), *directory.glob("**/*.out")):
+        if FAILED_ALLOCATION.search(log.read_text(errors="replace")):
+            outcome.faults.add(f"{log.name} has an OutOfMemoryError")
+    for part, limit in setup.limits.items():
+        peak = max((mib for name, mib in outcome.peak_mib.items() if part in name), default=None)
+        if peak is None or peak > limit:
+            outcome.faults.add(f"{part} has taken {peak} MiB, and may take {limit}")
+    return outcome
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    add = parser.add_argument
+    add("--setups", type=names(SETUPS), default=list(SETUPS), help=f"of {', '.join(SETUPS)} (default: all)")
+    add("--cores", type=number(int, 1, 1024), nargs="+", default=[2, 64, 192], help="pretended (default: %(default)s)")
+    add("--clients", type=number(int, 1, 2000), default=400, help="(default: %(default)s)")
+    add("--seconds", type=number(float, 1, 3600), default=60, help="length of each load (default: %(default)s)")
+    add("--moorage", type=launcher, default=str(CHECKOUT), metavar="PATH", help="installation (default: this checkout)")
+    add("--keep", action="store_true", help="keep the data and the logs of a check that has failed")
+    add("--port-base", type=number(int, 1024, 32000), default=26000, help="first of 100 ports (default: %(default)s)")
+    options = parser.parse_args()
+    has_failed = False
+    for name in options.setups:
+        for cores in options.cores:
+            with tempfile.TemporaryDirectory(prefix="moorage-memory-") as work:
+                outcome = check(SETUPS[name], cores, Path(work) / "store", options)
+                print(f"{name} with {cores} cores: {'FAILED' if outcome.faults else 'passed'}")
+                print("  answers:", ", ".join(f"{count} × {it}" for it, count in sorted(outcome.answers.items())))
+                peaks = (f"{it} {mib} MiB, {outcome.peak_threads[it]} threads" for it, mib in outcome.peak_mib.items())
+                print("  peaks:", "; ".join(peaks), *(f"\n  {fault}" for fault in sorted(outcome.faults)), flush=True)
+                if outcome.faults and options.keep:
+                    print("  kept in", (Path(work) / "store").rename(f"{work}-kept"), flush=True)
+            has_failed |= bool(outcome.faults)
+    return 1 if has_failed else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
