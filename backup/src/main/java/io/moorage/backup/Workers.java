@@ -5,6 +5,7 @@ import com.google.common.collect.Iterables;
 import com.google.common.primitives.Ints;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.StoreLimits;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -53,7 +54,7 @@ final class Workers implements AutoCloseable {
     /** Reads mostly need the CPU. More than one for each core gain little, and delay the requests that the same machine serves. */
     static Workers forReading() {
         return new Workers(
-                Ints.constrainToRange(Runtime.getRuntime().availableProcessors(), MIN_SHORT_THREADS, SHORT_THREADS));
+                Ints.constrainToRange(ProcessSize.current().cores(), MIN_SHORT_THREADS, SHORT_THREADS));
     }
 
     /** Writes mostly wait for their commits. */

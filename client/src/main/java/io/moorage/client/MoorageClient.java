@@ -13,10 +13,12 @@ import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
+import io.moorage.client.rpc.ReadBudget;
 import io.moorage.client.transfer.ContentWriter;
 import io.moorage.client.transfer.ExtentJoiner;
 import io.moorage.client.transfer.StoredReader;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.bulk.BulkChannel;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Command;
@@ -33,9 +35,6 @@ import java.util.function.Supplier;
  * process is enough. Thread-safe; calls block.
  */
 public final class MoorageClient implements AutoCloseable {
-    /** Pieces of 512 KiB. */
-    private static final int READ_PIECES = 256;
-
     private final NodeChannels channels;
     private final ClusterAdmin admin;
     private final GroupDirectory directory;
@@ -57,7 +56,7 @@ public final class MoorageClient implements AutoCloseable {
      * @param identity certificate of this process, which the caller closes; null for nodes without TLS
      */
     public MoorageClient(List<String> nodes, int maxUploads, TlsIdentity identity) {
-        this(nodes, maxUploads, identity, READ_PIECES);
+        this(nodes, maxUploads, identity, (int) (ProcessSize.current().downloadBytes() / ReadBudget.PIECE_BYTES));
     }
 
     /** Connects to nodes without TLS, which only run on a loopback address. */
@@ -65,7 +64,7 @@ public final class MoorageClient implements AutoCloseable {
         this(nodes, maxUploads, null);
     }
 
-    /** @param readPieces memory that all downloads share, in pieces of 512 KiB; at least 4 */
+    /** @param readPieces memory that all downloads share, in pieces of 256 KiB; at least 4 */
     public MoorageClient(List<String> nodes, int maxUploads, TlsIdentity identity, int readPieces) {
         this.channels = new NodeChannels(identity, readPieces);
         this.admin = new ClusterAdmin(nodes, channels);

@@ -19,6 +19,7 @@ import io.moorage.mount.remote.HttpTransport;
 import io.moorage.mount.remote.Transport;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.ServerRuntime;
 import io.moorage.protocol.v1.MountInfo;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -84,6 +85,7 @@ public final class MountDaemon implements AutoCloseable {
 
     /** Runs a daemon for the state directory that is the first argument. */
     public static void main(String[] arguments) throws IOException {
+        ServerRuntime.configure();
         boolean isChild = List.of(arguments).contains(CHILD);
         if (isChild) {
             KernelMounts.leaveTerminal();

@@ -3,6 +3,7 @@ package io.moorage.operator;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.extended.leaderelection.LeaderCallbacks;
 import io.javaoperatorsdk.operator.Operator;
+import io.javaoperatorsdk.operator.api.config.ConfigurationService;
 import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.api.config.LeaderElectionConfigurationBuilder;
 import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
@@ -40,6 +41,7 @@ import io.moorage.operator.volume.SnapshotReconciler;
 import io.moorage.operator.volume.VolumeCatalogs;
 import io.moorage.operator.volume.VolumeReconciler;
 import io.moorage.protocol.InProcess;
+import io.moorage.protocol.OnDemandPool;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -88,6 +90,8 @@ public final class MoorageOperator implements AutoCloseable {
             overrider
                     .withKubernetesClient(kubernetes)
                     .withCloseClientOnStop(false)
+                    .withExecutorService(new OnDemandPool("reconcile", ConfigurationService.DEFAULT_RECONCILIATION_THREADS_NUMBER, Integer.MAX_VALUE))
+                    .withWorkflowExecutorService(new OnDemandPool("workflow", ConfigurationService.DEFAULT_WORKFLOW_EXECUTOR_THREAD_NUMBER, Integer.MAX_VALUE))
                     .withReconciliationTerminationTimeout(SHUTDOWN_TIMEOUT)
                     .withUseSSAToPatchPrimaryResource(applyStatus)
                     .withMetrics(RetriedErrors.with(MicrometerMetrics.withoutPerResourceMetrics(registry)));

@@ -1,6 +1,9 @@
 package io.moorage.protocol;
 
 import java.security.Security;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /** Settings of the JVM and of libraries that all server programs share. */
@@ -16,5 +19,31 @@ public final class ServerRuntime {
         System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
         // The leak detector takes a stack trace for one buffer in a hundred, and wraps that buffer.
         System.getProperties().putIfAbsent("io.netty.leakDetection.level", "disabled");
+        Runtime runtime = Runtime.getRuntime();
+        coreProperties(runtime.availableProcessors(), runtime.maxMemory()).forEach(System.getProperties()::putIfAbsent);
+        if (Boolean.getBoolean("moorage.trim-heap")) {
+            HeapTrimmer.start();
+        }
+    }
+
+    /** Returns the properties that tell the JDK and the libraries the {@link ProcessSize#cores}. */
+    static Map<String, String> coreProperties(int machineCores, long heapBytes) {
+        int cores = Math.min(machineCores, ProcessSize.coresFor(heapBytes));
+        Map<String, String> properties = new HashMap<>();
+        for (String netty : List.of("io.netty.", "org.apache.ratis.thirdparty.io.netty.")) {
+            properties.put(netty + "availableProcessors", Integer.toString(cores));
+            // Netty would make two of each for a core.
+            properties.put(netty + "eventLoopThreads", Integer.toString(Math.max(2, cores)));
+            properties.put(netty + "allocator.numDirectArenas", Integer.toString(Math.max(1, cores / 2)));
+        }
+        if (cores < machineCores) {
+            for (String name : List.of(
+                    "JETTY_AVAILABLE_PROCESSORS",
+                    "jdk.virtualThreadScheduler.parallelism",
+                    "java.util.concurrent.ForkJoinPool.common.parallelism")) {
+                properties.put(name, Integer.toString(cores));
+            }
+        }
+        return properties;
     }
 }

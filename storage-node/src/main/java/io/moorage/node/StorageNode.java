@@ -34,8 +34,9 @@ import io.moorage.node.service.GrpcCalls;
 import io.moorage.node.service.NodeServiceImpl;
 import io.moorage.node.service.ReplicaServiceImpl;
 import io.moorage.node.service.StoreServiceImpl;
-import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.InProcess;
+import io.moorage.protocol.OnDemandPool;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.bulk.BulkServer;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -49,8 +50,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
@@ -111,7 +110,7 @@ public final class StorageNode implements AutoCloseable {
             PeerClient peers = part(new PeerClient(tls));
             ExecutorService handlers = pool("handler", handlerThreads(), 100_000);
             ExecutorService calls = pool("call", 64, 4096);
-            ExecutorService reads = pool("read", 64, 4096);
+            ExecutorService reads = pool("read", ProcessSize.current().sendingThreads(), 4096);
             ExecutorService syncer = pool("sync", 16, 4096);
             ExecutorService maintenance = pool("maintenance", 1, 100_000);
             ExecutorService transfers = pool("transfer", 2, 1024);
@@ -277,7 +276,7 @@ public final class StorageNode implements AutoCloseable {
     }
 
     private static int handlerThreads() {
-        return Math.max(4, 2 * Runtime.getRuntime().availableProcessors());
+        return Math.max(4, 2 * ProcessSize.current().cores());
     }
 
     /** Returns the node's metrics, for a process that serves them on another port. */
@@ -330,11 +329,8 @@ public final class StorageNode implements AutoCloseable {
         return part;
     }
 
-    /** Idle threads end after 30 s. */
     private ExecutorService pool(String name, int threads, int queue) {
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                threads, threads, 30, TimeUnit.SECONDS, new LinkedBlockingQueue<>(queue), DaemonThreads.named(name));
-        pool.allowCoreThreadTimeOut(true);
+        ExecutorService pool = new OnDemandPool(name, threads, queue);
         part(() -> {
             pool.shutdownNow();
             pool.awaitTermination(5, TimeUnit.SECONDS);

@@ -2,6 +2,7 @@ package io.moorage.api.config;
 
 import io.moorage.client.cache.CacheSettings;
 import io.moorage.client.form.ClusterKeys;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.config.ConfigSource;
 import java.nio.file.Path;
@@ -109,14 +110,14 @@ public record ApiConfig(
 
     /**
      * @param concurrentRequests requests that run at once, per front end; others get 503; default 1024
-     * @param concurrentUploads uploads of more than 64 KiB at once; each takes about 2 MiB of memory; default 64
+     * @param concurrentUploads uploads of more than 64 KiB at once; each takes about 2 MiB of memory; default {@link ProcessSize#uploads}
      * @param minBytesPerSecond an upload that is slower than this after 30 s is aborted; default 1024
      * @param idleSeconds a connection without traffic for this long is closed; default 30
      */
     public record Limits(int concurrentRequests, int concurrentUploads, int minBytesPerSecond, int idleSeconds) {
         public Limits {
             concurrentRequests = concurrentRequests == 0 ? 1024 : concurrentRequests;
-            concurrentUploads = concurrentUploads == 0 ? 64 : concurrentUploads;
+            concurrentUploads = concurrentUploads == 0 ? ProcessSize.current().uploads() : concurrentUploads;
             minBytesPerSecond = minBytesPerSecond == 0 ? 1024 : minBytesPerSecond;
             idleSeconds = idleSeconds == 0 ? 30 : idleSeconds;
         }

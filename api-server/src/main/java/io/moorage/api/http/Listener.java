@@ -164,6 +164,8 @@ public final class Listener {
         http.setSendServerVersion(false);
         http.setSendDateHeader(true);
         http.setOutputBufferSize(BUFFER_BYTES);
+        // The cache takes 100 KiB for each connection, and signatures, which never repeat, would keep refilling it.
+        http.setHeaderCacheSize(0);
         // Otherwise Jetty replaces known Content-Types by its own spelling, which breaks S3 signatures.
         http.setHeaderCacheCaseSensitive(true);
         HttpConnectionFactory factory = new HttpConnectionFactory(http);

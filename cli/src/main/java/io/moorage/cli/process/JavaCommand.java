@@ -13,6 +13,8 @@ public final class JavaCommand {
     /** Older JDKs refuse to start with the log tag aot. */
     private static final int FIRST_JDK_WITH_AOT_LOG = 25;
 
+    private static final int FIRST_JDK_WITH_TRIM = 22;
+
     /**
      * Environment variable with additional JVM options for storage nodes and API servers, separated by spaces. They win
      * over ours.
@@ -92,7 +94,11 @@ public final class JavaCommand {
 
     private static List<String> jvm(ManagedProcess process, ClassArchive archive, int heapMiB) {
         List<String> command = base();
-        command.addAll(JvmOptions.of("local"));
+        command.addAll(JvmOptions.of("cluster"));
+        // The JVM warns about this option on other systems.
+        if (System.getProperty("os.name").equals("Linux") && Runtime.version().feature() >= FIRST_JDK_WITH_TRIM) {
+            command.addAll(JvmOptions.of("trim"));
+        }
         command.add("-Xmx" + heapMiB + "m");
         command.add("-XX:MaxDirectMemorySize=" + heapMiB / 2 + "m");
         command.add("-XX:ErrorFile=" + process.logFile().resolveSibling(process.name() + ".crash"));

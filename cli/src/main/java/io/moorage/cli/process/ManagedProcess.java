@@ -144,6 +144,8 @@ public final class ManagedProcess {
                 .redirectInput(new java.io.File("/dev/null"))
                 .redirectOutput(outputFile().toFile());
         removeMoorageVariables(builder);
+        // glibc would make eight arenas for each core, and each keeps the memory that it once needed.
+        builder.environment().putIfAbsent("MALLOC_ARENA_MAX", "2");
         record(builder.start().pid());
     }
 

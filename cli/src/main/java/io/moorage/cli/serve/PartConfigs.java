@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.client.cache.CacheSettings;
+import io.moorage.client.rpc.ReadBudget;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec;
 import io.moorage.crds.StorageNodes;
@@ -42,9 +43,9 @@ final class PartConfigs {
         this.json = json;
     }
 
-    /** Memory that all downloads share, in pieces of 512 KiB. */
+    /** Memory that all downloads share, in pieces of {@link ReadBudget#PIECE_BYTES}. */
     static int readPieces() {
-        return (int) Math.max(4, HEAP_BYTES / 4 / (MIB / 2));
+        return (int) Math.max(4, HEAP_BYTES / 4 / ReadBudget.PIECE_BYTES);
     }
 
     StorageClusterSpec spec(ObjectNode cluster) {

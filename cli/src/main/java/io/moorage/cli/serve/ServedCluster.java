@@ -31,6 +31,7 @@ import io.moorage.operator.common.OneProcess;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.HeapTrimmer;
 import io.moorage.protocol.InProcess;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.ServerRuntime;

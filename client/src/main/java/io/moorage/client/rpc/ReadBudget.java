@@ -12,7 +12,7 @@ import java.time.Duration;
  * of a {@link SharedLimit}, so that one user's slow readers cannot lock out other users. Thread-safe.
  */
 public final class ReadBudget {
-    public static final int PIECE_BYTES = 512 * 1024;
+    public static final int PIECE_BYTES = 256 * 1024;
 
     private final SharedLimit pieces;
 

@@ -41,9 +41,9 @@ public final class StoredReader implements ExtentDecoder.Source {
     private static final Duration BUDGET_TIMEOUT = Duration.ofSeconds(15);
 
     /** Pieces per call, if there is memory for them: the overhead of a call equals that of some hundred kilobytes. */
-    private static final int PIECES_PER_CALL = 4;
+    private static final int PIECES_PER_CALL = 8;
 
-    private static final int PIECES_PER_COLD_READ = 4;
+    private static final int PIECES_PER_COLD_READ = 8;
 
     private final VolumeRef volume;
     private final long minVersion;

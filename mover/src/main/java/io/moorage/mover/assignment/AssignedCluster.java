@@ -58,7 +58,7 @@ public final class AssignedCluster implements AutoCloseable {
     private static final int MAX_UPLOADS = 24;
 
     /** 32 MiB, in pieces of 512 KiB. */
-    private static final int READ_PIECES = 64;
+    private static final int READ_PIECES = 128;
 
     private static final Duration NODE_TIMEOUT = Duration.ofSeconds(2);
 

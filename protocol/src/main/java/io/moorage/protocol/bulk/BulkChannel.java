@@ -15,6 +15,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.netty.GrpcSslContexts;
 import io.moorage.protocol.NodeConnections;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -65,7 +66,7 @@ public final class BulkChannel extends Channel implements AutoCloseable {
 
     /** For all bulk connections of the process. A thread starts with its first connection. */
     private static final Supplier<EventLoopGroup> EVENT_LOOPS = Suppliers.memoize(() -> new MultiThreadIoEventLoopGroup(
-            Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors()),
+            Math.min(MAX_THREADS, ProcessSize.current().cores()),
             new DefaultThreadFactory("bulk", true),
             NioIoHandler.newFactory()));
 

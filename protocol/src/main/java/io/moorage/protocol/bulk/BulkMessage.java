@@ -5,8 +5,8 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.MethodDescriptor;
+import io.moorage.protocol.ProcessSize;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
@@ -23,6 +23,8 @@ import org.jspecify.annotations.NullMarked;
 public record BulkMessage<T extends Message>(T fields, ByteBuf data) {
     static final int PAGE_BYTES = 4096;
 
+    private static final ProcessSize SIZE = ProcessSize.current();
+
     /**
      * The pool for the data of messages, and for the buffers of bulk connections. Netty frees a chunk of a pool as soon as it is empty, and
      * clears each new one. With its two arenas for each core and chunks of 4 MiB, that takes a tenth of the CPU time of a read. So this pool
@@ -31,12 +33,12 @@ public record BulkMessage<T extends Message>(T fields, ByteBuf data) {
      * <p>Its buffers begin at pages, so direct I/O can write them. They would otherwise begin 16 bytes after one, where the kernel of an
      * AMD EPYC copies from the page cache four times as slowly.
      */
-    public static final ByteBufAllocator BUFFERS = new PooledByteBufAllocator(
+    public static final PooledByteBufAllocator BUFFERS = new PooledByteBufAllocator(
             true,
             0,
             1,
             8192,
-            Runtime.getRuntime().maxMemory() < 200 << 20 ? 9 : 11,
+            Integer.numberOfTrailingZeros(SIZE.chunkBytes() / 8192),
             PooledByteBufAllocator.defaultSmallCacheSize(),
             PooledByteBufAllocator.defaultNormalCacheSize(),
             false,
@@ -45,6 +47,11 @@ public record BulkMessage<T extends Message>(T fields, ByteBuf data) {
 
     /** Keeps the first chunk from becoming empty. */
     static final ByteBuf ANCHOR = BUFFERS.directBuffer(1);
+
+    /** Whether the pool has grown so much that transfers should have less data under way. */
+    static boolean isMemoryScarce() {
+        return BUFFERS.metric().usedDirectMemory() > SIZE.scarceBytes();
+    }
 
     /** Converts from and to the ordinary form of a message, for calls over HTTP/2. These never refer to a pooled buffer. */
     static final class Marshaller<T extends Message> implements MethodDescriptor.Marshaller<BulkMessage<T>> {

@@ -15,6 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,9 @@ final class BulkSender {
     /** Data that is encrypted and written in one turn of the event loop. */
     private static final int BATCH_BYTES = 1 << 20;
 
+    /** The window while memory is scarce. A server gives credit only for this much. */
+    static final int SCARCE_WINDOW_BYTES = BulkConnection.REQUEST_WINDOW_BYTES / 2;
+
     /** @param isSettledByCredit false: by leaving the queue */
     record Limits(int windowBytes, int backlogBytes, boolean isSettledByCredit) {}
 
@@ -48,6 +52,7 @@ final class BulkSender {
 
     private final Channel channel;
     private final Limits limits;
+    private final BooleanSupplier isMemoryScarce;
 
     @GuardedBy("this")
     private final Deque<Queued> urgent = new ArrayDeque<>();
@@ -70,6 +75,11 @@ final class BulkSender {
     private boolean isClosed;
 
     BulkSender(Channel channel, Limits limits) {
+        this(channel, limits, BulkMessage::isMemoryScarce);
+    }
+
+    BulkSender(Channel channel, Limits limits, BooleanSupplier isMemoryScarce) {
+        this.isMemoryScarce = isMemoryScarce;
         this.channel = channel;
         this.limits = limits;
     }
@@ -202,7 +212,11 @@ final class BulkSender {
 
         boolean isReady() {
             synchronized (BulkSender.this) {
-                return !isClosed && !hasEnded && unsettled < limits.windowBytes() && backlog < limits.backlogBytes();
+                return !isClosed
+                        && !hasEnded
+                        && unsettled < limits.windowBytes()
+                        && backlog < limits.backlogBytes()
+                        && (unsettled < SCARCE_WINDOW_BYTES || !isMemoryScarce.getAsBoolean());
             }
         }
 
@@ -270,7 +284,9 @@ final class BulkSender {
                     woken = fallsBelow(backlog, settled, limits.backlogBytes()) ? List.copyOf(lanes) : List.of();
                     backlog -= settled;
                 } else {
-                    woken = fallsBelow(unsettled, settled, limits.windowBytes()) ? List.of(this) : List.of();
+                    boolean hasRoom = fallsBelow(unsettled, settled, limits.windowBytes())
+                            || fallsBelow(unsettled, settled, SCARCE_WINDOW_BYTES);
+                    woken = hasRoom ? List.of(this) : List.of();
                 }
                 unsettled -= settled;
             }

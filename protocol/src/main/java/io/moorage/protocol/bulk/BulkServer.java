@@ -12,6 +12,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.moorage.protocol.ProcessSize;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.time.Duration;
@@ -32,9 +33,6 @@ public final class BulkServer implements AutoCloseable {
 
     private static final Metadata.Key<String> OFFER = Metadata.Key.of("moorage-bulk", Metadata.ASCII_STRING_MARSHALLER);
 
-    /** A storage node has half as much direct memory as heap, so this is a third of its direct memory. */
-    private static final long MAX_RECEIVED_BYTES = Runtime.getRuntime().maxMemory() / 6;
-
     /** The servers that take calls of this process, by their addresses. */
     private static final Map<String, BulkServer> IN_PROCESS = new ConcurrentHashMap<>();
 
@@ -53,7 +51,7 @@ public final class BulkServer implements AutoCloseable {
      * @param tls for both protocols; null: plain text
      */
     public BulkServer(ServerServiceDefinition service, ServerCallExecutorSupplier executors, @Nullable SslContext tls) {
-        this(service, executors, tls, new ReceiveBudget(MAX_RECEIVED_BYTES), BulkConnection.HEARTBEAT_PERIOD);
+        this(service, executors, tls, new ReceiveBudget(ProcessSize.current().receiveBytes()), BulkConnection.HEARTBEAT_PERIOD);
     }
 
     BulkServer(

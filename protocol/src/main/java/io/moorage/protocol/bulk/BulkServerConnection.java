@@ -217,7 +217,7 @@ final class BulkServerConnection extends BulkConnection {
             } finally {
                 frame.release();
             }
-            if (processed >= REQUEST_WINDOW_BYTES / 2 && !isHalfClosed) {
+            if (processed >= BulkSender.SCARCE_WINDOW_BYTES && !isHalfClosed) {
                 queueCredit();
                 sender.flush();
             }

@@ -1,6 +1,8 @@
 package io.moorage.node.extent;
 
 import com.sun.nio.file.ExtendedOpenOption;
+import io.moorage.protocol.bulk.BulkMessage;
+import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -80,31 +82,37 @@ final class DirectIo {
     }
 
     /**
-     * Collects the data of one call of an {@link ExtentWriter} in aligned memory and writes it in whole pages. The memory belongs
-     * to the thread: a buffer is valid until the thread creates the next one.
+     * Collects the data of one call of an {@link ExtentWriter} in aligned memory and writes it in whole pages. Closing it
+     * returns the memory to the pool.
      */
-    static final class PageBuffer {
+    static final class PageBuffer implements AutoCloseable {
         /** Most data in one buffer. */
         static final int MAX_BYTES = 1 << 20;
 
         private static final byte[] ZEROS = new byte[PAGE_BYTES];
 
-        /** Has room for the rest of the last call, the data, a gap of less than a page, and a trailer. */
-        private static final ThreadLocal<ByteBuffer> MEMORY =
-                ThreadLocal.withInitial(() -> allocate(MAX_BYTES + 4 * PAGE_BYTES));
-
         /** File offset of the first byte. */
         private final long start;
 
+        private final ByteBuf memory;
         private final ByteBuffer buffer;
 
         /**
          * @param start file offset, a multiple of a page
          * @param rest what {@link #writeWholePages} returned to the last call; less than a page
+         * @param dataBytes how much will be appended
          */
-        PageBuffer(long start, byte[] rest) {
+        PageBuffer(long start, byte[] rest, int dataBytes) {
             this.start = start;
-            this.buffer = MEMORY.get().clear().put(rest);
+            // The further pages are for the alignment, the rest of the last call, a gap of less than a page, and a trailer.
+            int bytes = (int) roundUp(dataBytes) + 5 * PAGE_BYTES;
+            this.memory = BulkMessage.BUFFERS.directBuffer(bytes, bytes);
+            this.buffer = memory.nioBuffer(0, bytes).alignedSlice(PAGE_BYTES).put(rest);
+        }
+
+        @Override
+        public void close() {
+            memory.release();
         }
 
         /** Appends data, and returns the buffer's copy of it. */

@@ -55,7 +55,10 @@ public final class ExtentWriter {
                 verify(data.get(0).slice(), expectedCrcs);
                 file.writePages(data.get(0).slice(), position);
             } else {
-                rest = append(data, expectedCrcs).writeWholePages(file);
+                try (DirectIo.PageBuffer buffer = bufferFor(data, expectedCrcs)) {
+                    verify(buffer.append(data), expectedCrcs);
+                    rest = buffer.writeWholePages(file);
+                }
             }
         } catch (IOException e) {
             abort();
@@ -84,8 +87,10 @@ public final class ExtentWriter {
     /** Writes the last data and finishes, with fewer writes to the disk than {@link #write} and {@link #finish(int, int)}. */
     public CompletableFuture<Void> finish(
             List<ByteBuffer> data, int[] expectedCrcs, int expectedLength, int expectedCrc) {
-        try {
-            DirectIo.PageBuffer buffer = data.isEmpty() ? buffer() : append(data, expectedCrcs);
+        try (DirectIo.PageBuffer buffer = data.isEmpty() ? buffer(0) : bufferFor(data, expectedCrcs)) {
+            if (!data.isEmpty()) {
+                verify(buffer.append(data), expectedCrcs);
+            }
             if (expectedLength != length || expectedCrc != dataCrc.value() || length == 0) {
                 throw invalid("it has " + length + " bytes and checksum "
                         + Integer.toHexString(dataCrc.value()) + ", but " + expectedLength + " bytes and "
@@ -131,17 +136,15 @@ public final class ExtentWriter {
     }
 
     /** Returns a buffer that continues where the last write ended. */
-    private DirectIo.PageBuffer buffer() {
-        return new DirectIo.PageBuffer(offset + ExtentFormat.DATA_OFFSET + length - rest.length, rest);
+    private DirectIo.PageBuffer buffer(int dataBytes) {
+        return new DirectIo.PageBuffer(offset + ExtentFormat.DATA_OFFSET + length - rest.length, rest, dataBytes);
     }
 
-    /** Copies data to a buffer and verifies the copy. */
-    private DirectIo.PageBuffer append(List<ByteBuffer> data, int[] expectedCrcs) throws ExtentException {
+    /** Checks the length of the next data, and returns a buffer with room for it. */
+    private DirectIo.PageBuffer bufferFor(List<ByteBuffer> data, int[] expectedCrcs) throws ExtentException {
         int bytes = data.stream().mapToInt(ByteBuffer::remaining).sum();
         checkShape(bytes, expectedCrcs);
-        DirectIo.PageBuffer buffer = buffer();
-        verify(buffer.append(data), expectedCrcs);
-        return buffer;
+        return buffer(bytes);
     }
 
     /** Checks the next data, which begins at index 0, and counts it. */

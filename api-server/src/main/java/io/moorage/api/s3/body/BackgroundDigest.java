@@ -2,6 +2,7 @@ package io.moorage.api.s3.body;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.bulk.BulkMessage;
 import io.netty.buffer.ByteBuf;
 import java.security.MessageDigest;
@@ -38,7 +39,7 @@ final class BackgroundDigest implements RunningChecksum {
 
     private static final Executor THREADS = new ThreadPoolExecutor(
             0,
-            Math.max(1, Runtime.getRuntime().availableProcessors() / 2),
+            Math.max(1, ProcessSize.current().cores() / 2),
             30,
             TimeUnit.SECONDS,
             new SynchronousQueue<>(),

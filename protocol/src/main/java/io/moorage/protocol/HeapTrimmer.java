@@ -1,18 +1,19 @@
-package io.moorage.cli.serve;
+package io.moorage.protocol;
 
-import io.moorage.protocol.Timers;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * Keeps the heap as large as its live objects need, whatever its maximum is. The serial collector of JDK 25 lets the old generation grow
  * to that maximum before it collects it, and shrinks the heap only then. So this class asks for a full collection when the heap has
  * outgrown the last one by half, and once when the process has become idle. For one thread.
  */
-final class HeapTrimmer {
+@NullMarked
+public final class HeapTrimmer {
     /** A smaller heap is not worth a pause of a tenth of a second. */
     static final long MIN_TRIMMED_BYTES = 192L << 20;
 
@@ -40,7 +41,7 @@ final class HeapTrimmer {
         this.cpuBeforePeriod = cpuTime.get();
     }
 
-    static void start() {
+    public static void start() {
         HeapTrimmer trimmer = new HeapTrimmer(
                 Runtime.getRuntime()::totalMemory,
                 Runtime.getRuntime().maxMemory(),

@@ -1,4 +1,4 @@
-package io.moorage.cli.serve;
+package io.moorage.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
