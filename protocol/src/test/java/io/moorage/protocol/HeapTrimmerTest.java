@@ -16,7 +16,7 @@ class HeapTrimmerTest {
     private HeapTrimmer trimmer = newTrimmer(8192 * MIB);
 
     private HeapTrimmer newTrimmer(long maxHeapBytes) {
-        return new HeapTrimmer(() -> heapBytes, maxHeapBytes, () -> cpuTime, () -> {
+        return new HeapTrimmer(() -> heapBytes, maxHeapBytes, () -> cpuTime, isIdle -> {
             collections++;
             heapBytes = neededBytes;
             cpuTime = cpuTime.plusSeconds(2);

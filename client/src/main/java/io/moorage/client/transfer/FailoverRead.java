@@ -4,6 +4,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.rpc.CallFailure;
 import io.moorage.client.rpc.NodeChannels;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.bulk.BulkRead;
 import io.moorage.protocol.bulk.ByteSink;
 import io.moorage.protocol.v1.ErrorCode;
@@ -36,6 +37,9 @@ final class FailoverRead implements PendingRead {
     private final StringBuilder reasons = new StringBuilder();
     private long done;
     private int attempt;
+    /** Whether a copy that may well be intact was not read for lack of memory or threads. */
+    private boolean hasMetOverload;
+
     private Member member;
     private BulkRead call;
 
@@ -70,7 +74,7 @@ final class FailoverRead implements PendingRead {
     public void start() {
         if (attempt == 2 * members.size()) {
             throw MoorageException.retryable(
-                    ErrorCode.ERROR_CODE_UNAVAILABLE,
+                    hasMetOverload ? ErrorCode.ERROR_CODE_SLOW_DOWN : ErrorCode.ERROR_CODE_UNAVAILABLE,
                     "no replica of group " + volume.group() + " can deliver a good copy of these bytes now (" + reasons
                             + ")",
                     RETRY_AFTER);
@@ -94,6 +98,7 @@ final class FailoverRead implements PendingRead {
                 part = call.next(Integer.MAX_VALUE, STALL_MS);
             } catch (BulkRead.Failure e) {
                 call.close();
+                hasMetOverload |= Overload.isCauseOf(e);
                 reasons.append(reasons.isEmpty() ? "" : "; ")
                         .append(member.getNodeId())
                         .append(": ")

@@ -8,6 +8,7 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.bulk.ByteSink;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.stripe.MemberShards;
@@ -91,7 +92,7 @@ final class StripedRead implements PendingRead {
             } catch (StripeRead.TooFewShardsException e) {
                 if (attempt == 2) {
                     throw MoorageException.retryable(
-                            ErrorCode.ERROR_CODE_UNAVAILABLE,
+                            Overload.isCauseOf(e) ? ErrorCode.ERROR_CODE_SLOW_DOWN : ErrorCode.ERROR_CODE_UNAVAILABLE,
                             "group " + place.group() + " cannot deliver these bytes now: " + e.getMessage(),
                             FailoverRead.RETRY_AFTER);
                 }
