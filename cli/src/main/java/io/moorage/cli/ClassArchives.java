@@ -53,7 +53,8 @@ final class ClassArchives {
         Runtime.getRuntime().addShutdownHook(new Thread(archives::cleanUp, "clean up"));
         if (List.of(arguments).equals(List.of("serve"))) {
             archives.write(List.of(ClassArchive.SERVE), archives.listClasses(ServeWarmup.class), CLASS_PATH);
-            archives.unpackRocksDb();
+            // A JVM with this directory in java.library.path need not unpack 15 MB at each start.
+            RocksLibrary.unpack(archives.directory);
         } else if (arguments.length > 0) {
             // The ids of two lists would collide. Only the classes of other loaders need them.
             List<String> both = Stream.concat(
@@ -110,15 +111,6 @@ final class ClassArchives {
         return start(options);
     }
 
-    /** Puts RocksDB's library beside the archives. A JVM with this directory in java.library.path need not unpack 15 MB at each start. */
-    private void unpackRocksDb() throws IOException {
-        Path unpacked = work.resolve("lib");
-        RocksLibrary.load(unpacked);
-        for (Path library : SystemFiles.listOthers(unpacked)) {
-            Files.move(library, directory.resolve(library.getFileName()), StandardCopyOption.ATOMIC_MOVE);
-        }
-    }
-
     private void publish(ClassArchive archive) throws IOException {
         Files.move(archive.in(work), archive.in(directory), StandardCopyOption.ATOMIC_MOVE);
     }
@@ -134,7 +126,7 @@ final class ClassArchives {
                     "-XX:SharedClassListFile=" + Files.write(work.resolve(archive.name()), archive.select(classList)),
                     "-XX:SharedArchiveFile=" + archive.in(work),
                     "-cp",
-                    classPath));
+                    archive.classPath(classPath)));
             if (archive.isLinked()) {
                 options.add("-XX:+AOTClassLinking");
             }

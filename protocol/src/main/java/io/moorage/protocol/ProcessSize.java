@@ -32,11 +32,6 @@ public record ProcessSize(int machineCores, long heapBytes, long bufferBytes) {
         return Math.min(machineCores, coresFor(heapBytes));
     }
 
-    /** Returns the size of a chunk of the pool for transfers: 4 or 8 MiB. */
-    public int chunkBytes() {
-        return (int) Long.highestOneBit(Longs.constrainToRange(bufferBytes / 12, 4 * MIB, 8 * MIB));
-    }
-
     /** Returns the size of the pool for transfers from which on each of them has less data under way. */
     public long scarceBytes() {
         return bufferBytes / 3;

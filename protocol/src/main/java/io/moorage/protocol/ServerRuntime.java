@@ -35,6 +35,8 @@ public final class ServerRuntime {
             // Netty would make two of each for a core.
             properties.put(netty + "eventLoopThreads", Integer.toString(Math.max(2, cores)));
             properties.put(netty + "allocator.numDirectArenas", Integer.toString(Math.max(1, cores / 2)));
+            // Chunks of 2 MiB, which gRPC chooses too.
+            properties.put(netty + "allocator.maxOrder", "8");
         }
         if (cores < machineCores) {
             for (String name : List.of(

@@ -8,6 +8,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.rpc.ClusterAdmin;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.OnDemandPool;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
 import java.util.List;
@@ -35,19 +36,12 @@ public final class GroupControl implements AutoCloseable {
 
     private final ClusterAdmin admin;
     private final Supplier<Optional<String>> automation;
-    private final ThreadPoolExecutor executor = new ThreadPoolExecutor(
-            THREADS,
-            THREADS,
-            30,
-            TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(MAX_WAITING),
-            DaemonThreads.named("members"));
+    private final ThreadPoolExecutor executor = new OnDemandPool("members", THREADS, MAX_WAITING);
 
     /** @param automation explains what would revert manual changes, and how to stop that; empty: nothing would */
     public GroupControl(ClusterAdmin admin, Supplier<Optional<String>> automation) {
         this.admin = admin;
         this.automation = automation;
-        executor.allowCoreThreadTimeOut(true);
     }
 
     /** Queries all nodes; blocks for up to 3 s. */

@@ -28,7 +28,9 @@ public enum ClassArchive {
     NODE(
             true,
             ClassArchive.CONTROL
-                    + "|picocli/|org/apache/hc/|io/moorage/(cli|localkubernetes|crds|client)/|java/net/http/|jdk/internal/net/http/"),
+                    + "|picocli/|org/apache/hc/|io/moorage/(cli|localkubernetes|crds|client|sdk|objectstore)/"
+                    + "|java/net/http/|jdk/internal/net/http/|org/(snakeyaml|conscrypt)/|io/github/bucket4j/"
+                    + "|com/(nimbusds|github/benmanes|google/re2j)/"),
     /** For the supervisor and API servers. */
     CONTROL_PLANE(true, ClassArchive.STORAGE + "|picocli/|io/moorage/cli/(commands|files)/"),
     /** From a training run of its own, which the launcher makes at the first {@code moorage serve}. */
@@ -72,6 +74,11 @@ public enum ClassArchive {
     /** Whether the JVM loads and links all classes of this archive at its start (JEP 483), which is cheaper than one by one. */
     public boolean isLinked() {
         return linked;
+    }
+
+    /** Returns the part of the command's class path with which this archive is written and used. */
+    public String classPath(String whole) {
+        return this == NODE && areSeparate() ? NodeLibraries.select(whole) : whole;
     }
 
     /**

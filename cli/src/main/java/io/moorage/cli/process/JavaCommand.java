@@ -39,6 +39,9 @@ public final class JavaCommand {
             String mainClass, ClassArchive archive, ManagedProcess process, Path config, int heapMiB) {
         List<String> command = jvm(process, archive, heapMiB);
         command.addAll(forSmallRequests("both_compilers"));
+        if (archive == ClassArchive.NODE) {
+            command.addAll(NodeLibraries.shareRocksDb(process.directory().resolve("lib")));
+        }
         String options = System.getProperty(CHILD_JVM_OPTIONS, System.getenv(JVM_OPTIONS));
         if (options != null && !options.isBlank()) {
             if (choosesCollector(options)) {
@@ -46,7 +49,7 @@ public final class JavaCommand {
             }
             command.addAll(List.of(options.trim().split("\\s+")));
         }
-        return program(command, mainClass, config);
+        return program(command, archive, mainClass, config);
     }
 
     /** Returns the options of a JVM that answers one small request after the other, with that set for its compilers. The list is modifiable. */
@@ -59,7 +62,7 @@ public final class JavaCommand {
     /** Command line of the supervisor, which passes this program's JVM options and class archive on to the pods. */
     public static List<String> ofSupervisor(String mainClass, ManagedProcess process, Path directory, int heapMiB) {
         List<String> command = jvm(process, ClassArchive.CONTROL_PLANE, heapMiB);
-        command.addAll(JvmOptions.of("compile_late"));
+        command.addAll(JvmOptions.of("supervisor"));
         command.addAll(JvmOptions.of(
                 Runtime.getRuntime().availableProcessors() < MIN_CORES_FOR_C2 ? "c1_alone" : "both_compilers"));
         String options = System.getenv(JVM_OPTIONS);
@@ -67,7 +70,7 @@ public final class JavaCommand {
             command.add("-D" + CHILD_JVM_OPTIONS + "=" + options);
         }
         command.add("-D" + ClassArchive.DIRECTORY + "=" + System.getProperty(ClassArchive.DIRECTORY, ""));
-        return program(command, mainClass, directory);
+        return program(command, ClassArchive.CONTROL_PLANE, mainClass, directory);
     }
 
     /** Returns java with the options that must be the same when an archive is written and when it is used. The list is modifiable. */
@@ -112,8 +115,8 @@ public final class JavaCommand {
         return command;
     }
 
-    private static List<String> program(List<String> command, String mainClass, Path argument) {
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass, argument.toString()));
+    private static List<String> program(List<String> command, ClassArchive archive, String mainClass, Path argument) {
+        command.addAll(List.of("-cp", archive.classPath(System.getProperty("java.class.path")), mainClass, argument.toString()));
         return command;
     }
 }

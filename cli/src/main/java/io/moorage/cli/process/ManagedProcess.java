@@ -52,6 +52,11 @@ public final class ManagedProcess {
         return name;
     }
 
+    /** The directory of the pid file. */
+    Path directory() {
+        return directory;
+    }
+
     public Path logFile() {
         return logs.resolve(process + ".log");
     }

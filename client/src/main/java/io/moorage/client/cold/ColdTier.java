@@ -6,6 +6,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.ObjectStore;
+import io.moorage.protocol.OnDemandPool;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import java.io.IOException;
@@ -38,13 +39,7 @@ public final class ColdTier implements AutoCloseable {
     private static final long TIMEOUT_SECONDS = 20;
     private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
 
-    private final ThreadPoolExecutor requests = new ThreadPoolExecutor(
-            MAX_READS,
-            MAX_READS,
-            1,
-            TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(MAX_WAITING),
-            DaemonThreads.named("cold-read"));
+    private final ThreadPoolExecutor requests = new OnDemandPool("cold-read", MAX_READS, MAX_WAITING);
 
     private volatile ObjectStore.Finder stores = id -> {
         throw new IOException("this program has no access to cold stores; read the file through an API server");
@@ -53,10 +48,6 @@ public final class ColdTier implements AutoCloseable {
     private volatile BiConsumer<VolumeRef, List<Extent>> readListener = (volume, extents) -> {};
 
     private volatile BiConsumer<VolumeRef, Extent> lossListener = (volume, extent) -> {};
-
-    public ColdTier() {
-        requests.allowCoreThreadTimeOut(true);
-    }
 
     public void connect(ObjectStore.Finder known) {
         stores = known;

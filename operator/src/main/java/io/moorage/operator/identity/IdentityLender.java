@@ -9,6 +9,7 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.objectstore.IdentityGrants;
 import io.moorage.objectstore.Loan;
 import io.moorage.objectstore.TargetLocation;
+import io.moorage.protocol.OnDemandPool;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.StoreLocation;
 import java.io.IOException;
@@ -76,18 +77,7 @@ public final class IdentityLender {
 
     /** Idle threads end, so there is nothing to close. */
     private static Executor threads() {
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                THREADS,
-                THREADS,
-                1,
-                TimeUnit.MINUTES,
-                new LinkedBlockingQueue<>(),
-                new ThreadFactoryBuilder()
-                        .setDaemon(true)
-                        .setNameFormat("identity-lender-%d")
-                        .build());
-        pool.allowCoreThreadTimeOut(true);
-        return pool;
+        return new OnDemandPool("identity-lender", THREADS, Integer.MAX_VALUE);
     }
 
     /**

@@ -38,7 +38,7 @@ public record BulkMessage<T extends Message>(T fields, ByteBuf data) {
             0,
             1,
             8192,
-            Integer.numberOfTrailingZeros(SIZE.chunkBytes() / 8192),
+            9,
             PooledByteBufAllocator.defaultSmallCacheSize(),
             PooledByteBufAllocator.defaultNormalCacheSize(),
             false,

@@ -7,6 +7,7 @@ import io.moorage.operator.common.ClusterMemories;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.OnDemandPool;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -45,8 +46,8 @@ public final class GroupTasks implements AutoCloseable {
     /** For each cluster, the subjects whose task is running or has failed. Each map is guarded by itself. */
     private final ClusterMemories.Part<Map<Object, TaskState>> subjects;
 
-    private final ThreadPoolExecutor executor = pool("groups", THREADS);
-    private final ThreadPoolExecutor slowExecutor = pool("joining", SLOW_THREADS);
+    private final ThreadPoolExecutor executor = new OnDemandPool("groups", THREADS, QUEUE_CAPACITY);
+    private final ThreadPoolExecutor slowExecutor = new OnDemandPool("joining", SLOW_THREADS, QUEUE_CAPACITY);
 
     private final LongSupplier nanoTime;
 
@@ -62,18 +63,6 @@ public final class GroupTasks implements AutoCloseable {
 
     long nanoTime() {
         return nanoTime.getAsLong();
-    }
-
-    private static ThreadPoolExecutor pool(String name, int threads) {
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                threads,
-                threads,
-                30,
-                TimeUnit.SECONDS,
-                new ArrayBlockingQueue<>(QUEUE_CAPACITY),
-                DaemonThreads.named(name));
-        pool.allowCoreThreadTimeOut(true);
-        return pool;
     }
 
     /**
