@@ -53,8 +53,7 @@ final class Workers implements AutoCloseable {
 
     /** Reads mostly need the CPU. More than one for each core gain little, and delay the requests that the same machine serves. */
     static Workers forReading() {
-        return new Workers(
-                Ints.constrainToRange(ProcessSize.current().cores(), MIN_SHORT_THREADS, SHORT_THREADS));
+        return new Workers(Ints.constrainToRange(ProcessSize.current().cores(), MIN_SHORT_THREADS, SHORT_THREADS));
     }
 
     /** Writes mostly wait for their commits. */

@@ -7,7 +7,6 @@ import io.moorage.localkubernetes.controllers.VolumeClaims;
 import io.moorage.node.kv.RocksLibrary;
 import io.moorage.protocol.JvmOptions;
 import io.moorage.protocol.Reasons;
-import io.moorage.protocol.SystemFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

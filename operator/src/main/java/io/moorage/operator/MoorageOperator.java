@@ -90,8 +90,12 @@ public final class MoorageOperator implements AutoCloseable {
             overrider
                     .withKubernetesClient(kubernetes)
                     .withCloseClientOnStop(false)
-                    .withExecutorService(new OnDemandPool("reconcile", ConfigurationService.DEFAULT_RECONCILIATION_THREADS_NUMBER, Integer.MAX_VALUE))
-                    .withWorkflowExecutorService(new OnDemandPool("workflow", ConfigurationService.DEFAULT_WORKFLOW_EXECUTOR_THREAD_NUMBER, Integer.MAX_VALUE))
+                    .withExecutorService(new OnDemandPool(
+                            "reconcile", ConfigurationService.DEFAULT_RECONCILIATION_THREADS_NUMBER, Integer.MAX_VALUE))
+                    .withWorkflowExecutorService(new OnDemandPool(
+                            "workflow",
+                            ConfigurationService.DEFAULT_WORKFLOW_EXECUTOR_THREAD_NUMBER,
+                            Integer.MAX_VALUE))
                     .withReconciliationTerminationTimeout(SHUTDOWN_TIMEOUT)
                     .withUseSSAToPatchPrimaryResource(applyStatus)
                     .withMetrics(RetriedErrors.with(MicrometerMetrics.withoutPerResourceMetrics(registry)));

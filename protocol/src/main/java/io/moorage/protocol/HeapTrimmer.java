@@ -57,13 +57,13 @@ public final class HeapTrimmer {
                 Runtime.getRuntime().maxMemory(),
                 () -> ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO),
                 HeapTrimmer::collectHeap);
-        Future<?> unused = Timers.named("heap-trimmer")
-                .scheduleWithFixedDelay(trimmer::step, 1, 1, TimeUnit.SECONDS);
+        Future<?> unused = Timers.named("heap-trimmer").scheduleWithFixedDelay(trimmer::step, 1, 1, TimeUnit.SECONDS);
     }
 
     /** The young generation follows the size of the old one, so a heap that stayed as tight under load would be collected too often. */
     private static void collectHeap(boolean isIdle) {
-        HotSpotDiagnosticMXBean jvm = isIdle ? ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class) : null;
+        HotSpotDiagnosticMXBean jvm =
+                isIdle ? ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class) : null;
         if (jvm == null) {
             System.gc();
             return;

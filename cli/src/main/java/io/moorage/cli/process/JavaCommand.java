@@ -116,7 +116,8 @@ public final class JavaCommand {
     }
 
     private static List<String> program(List<String> command, ClassArchive archive, String mainClass, Path argument) {
-        command.addAll(List.of("-cp", archive.classPath(System.getProperty("java.class.path")), mainClass, argument.toString()));
+        command.addAll(List.of(
+                "-cp", archive.classPath(System.getProperty("java.class.path")), mainClass, argument.toString()));
         return command;
     }
 }

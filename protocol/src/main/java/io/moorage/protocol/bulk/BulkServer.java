@@ -51,7 +51,12 @@ public final class BulkServer implements AutoCloseable {
      * @param tls for both protocols; null: plain text
      */
     public BulkServer(ServerServiceDefinition service, ServerCallExecutorSupplier executors, @Nullable SslContext tls) {
-        this(service, executors, tls, new ReceiveBudget(ProcessSize.current().receiveBytes()), BulkConnection.HEARTBEAT_PERIOD);
+        this(
+                service,
+                executors,
+                tls,
+                new ReceiveBudget(ProcessSize.current().receiveBytes()),
+                BulkConnection.HEARTBEAT_PERIOD);
     }
 
     BulkServer(

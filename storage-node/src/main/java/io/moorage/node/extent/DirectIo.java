@@ -104,7 +104,8 @@ final class DirectIo {
          */
         PageBuffer(long start, byte[] rest, int dataBytes) {
             this.start = start;
-            // The further pages are for the alignment, the rest of the last call, a gap of less than a page, and a trailer.
+            // The further pages are for the alignment, the rest of the last call, a gap of less than a page, and a
+            // trailer.
             int bytes = (int) roundUp(dataBytes) + 5 * PAGE_BYTES;
             this.memory = BulkMessage.BUFFERS.directBuffer(bytes, bytes);
             this.buffer = memory.nioBuffer(0, bytes).alignedSlice(PAGE_BYTES).put(rest);

@@ -298,7 +298,8 @@ public final class Proposer {
             return;
         }
         // An allocation may fail after the log has queued the batch.
-        boolean notApplied = !batch.started && Overload.failedAllocation(failure).isEmpty();
+        boolean notApplied =
+                !batch.started && Overload.failedAllocation(failure).isEmpty();
         if (answer != null && answer.getNotLeaderException() != null) {
             batch.fail(CallException.notLeader(RatisClient.suggestedLeader(answer), notApplied));
             return;

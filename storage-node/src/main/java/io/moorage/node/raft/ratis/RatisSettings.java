@@ -148,7 +148,8 @@ public final class RatisSettings {
         RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(p, false);
         RaftServerConfigKeys.Log.setPreallocatedSize(p, SizeInBytes.valueOf("4MB"));
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(p, 2);
-        // Ratis evicts only when it begins a segment, and then keeps the previous one. So the heap holds up to two segments.
+        // Ratis evicts only when it begins a segment, and then keeps the previous one. So the heap holds up to two
+        // segments.
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(
                 p, SizeInBytes.valueOf(Math.min(48 << 20, config.raft().logSegmentBytes() * 3 / 2)));
         RaftServerConfigKeys.Log.setWriteBufferSize(p, SizeInBytes.valueOf(WRITE_BUFFER_BYTES));

@@ -22,7 +22,8 @@ class RatisSettingsTest {
     @Test
     void cachedLogOfAReplicaIsASmallPartOfTheHeap() throws Exception {
         RaftProperties properties = RatisSettings.of(
-                NodeConfig.load(null, Map.of("NODE_ID", "n", "STORAGE_ROOT", "/data", "MOORAGE_NETWORK_BIND", "127.0.0.1")),
+                NodeConfig.load(
+                        null, Map.of("NODE_ID", "n", "STORAGE_ROOT", "/data", "MOORAGE_NETWORK_BIND", "127.0.0.1")),
                 Path.of("raft"),
                 Path.of("removed"));
 
