@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Checks that each program lives within its memory under 400 clients, however many cores the machine seems to have.
 
-The clients write and read over REST and S3, or through a mount, while the mover makes a backup. Overload may be answered with 503.
-The check fails for any other error, wrong bytes, an OutOfMemoryError in a log, a process that ends, more anonymous memory than the
-limit of the program's container, or copies that are not whole soon afterwards. Needs Linux, Python 3.10, and FUSE for the mount.
+The clients write and read over REST and S3, or through a mount, while the mover makes a backup. Over HTTP, most of them first stall
+in a long download. Overload may be answered with 503. The check fails for any other error, wrong bytes, an OutOfMemoryError in a
+log, a process that ends, more anonymous memory than the limit of the program's container, or copies that are not whole soon
+afterwards. Needs Linux, Python 3.10, and FUSE for the mount.
 """
 
 import argparse
@@ -19,7 +20,7 @@ import time
 from collections import Counter
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from compare import CHECKOUT, launcher, names, number
@@ -32,9 +33,12 @@ from comparison.store import BUCKET
 
 SIZES = (8 * MIB, MIB, 60 * KIB, 4 * KIB)
 CONTENT = memoryview(os.urandom(max(SIZES) + MIB))
+# Together they exceed the cache of an API server.
+LONG_FILES = 25
+STALL_SECONDS = 10
 REQUEST_SECONDS = 120
 HEALING_SECONDS = 120
-FAILED_ALLOCATION = re.compile(r"OutOf(Direct)?MemoryError")
+FAILED_ALLOCATION = re.compile(r"\bOutOf(Direct)?MemoryError|out of memory: ")
 
 
 @dataclass(frozen=True)
@@ -45,12 +49,17 @@ class Setup:
     # None for `serve`.
     heap_mib: int | None
     java_options: str = ""
+    variables: dict[str, str] = field(default_factory=dict)
     through_mount: bool = False
 
 
+# The buffers of the pods of API servers and movers, which are smaller than those of a storage node. Pods do not shrink when idle.
+LIKE_PODS = (
+    "-XX:MaxDirectMemorySize=153m -XX:NewRatio=2 -Dmoorage.trim-heap=false"
+    " -XX:+IgnoreUnrecognizedVMOptions -XX:TrimNativeHeapInterval=0"
+)
 SETUPS = {
-    # Heap and buffers of the pods of API servers and movers. Those of a storage node are larger.
-    "pods": Setup({"node": 1024, "api": 768, "supervisor": 768}, 384, "-XX:MaxDirectMemorySize=153m"),
+    "pods": Setup({"node": 1024, "api": 768, "supervisor": 768}, 384, LIKE_PODS, {"MALLOC_ARENA_MAX": "4"}),
     "up": Setup({}, 512),
     "up-smallest": Setup({}, 128),
     "serve": Setup({"serve": 768}, None, "-XX:MaxRAM=768m"),
@@ -78,19 +87,22 @@ def content(client: int, version: int) -> memoryview:
 
 
 def use_http(store: ObjectsAndKeys, client: int, is_over: Callable[[], bool], outcome: Outcome) -> None:
-    key = f"load/{client}"
-    put, get = store.put(Api.OBJECTS, key, 0), store.get(Api.OBJECTS, key)
-    if client // len(SIZES) % 2:
-        headers = store.get(Api.KEYS, key).headers
-        put, get = (Request(store.port, it, f"/storage/volumes/{BUCKET}/files/{key}", headers) for it in ("PUT", "GET"))
+    def request(method: str, key: str) -> Request:
+        if client // len(SIZES) % 2:
+            headers = store.get(Api.KEYS, key).headers
+            return Request(store.port, method, f"/storage/volumes/{BUCKET}/files/{key}", headers)
+        return store.put(Api.OBJECTS, key, 0) if method == "PUT" else store.get(Api.OBJECTS, key)
+
+    put, get = request("PUT", f"load/{client}"), request("GET", f"load/{client}")
     connection = http.client.HTTPConnection(HOST, put.port, timeout=REQUEST_SECONDS)
 
-    def send(request: Request, body: memoryview | None) -> bytes | None:
+    def send(request: Request, body: memoryview | None, stall_seconds: float = 0) -> bytes | None:
         """Returns None if the server is overloaded."""
         # It may answer, and close the connection, before it has read the body.
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
             connection.request(request.method, request.target, body, request.headers)
         response = connection.getresponse()
+        time.sleep(stall_seconds)
         answer = response.read()
         outcome.count(f"{request.method} {response.status}")
         if response.status == 503 and response.getheader("Retry-After"):
@@ -103,6 +115,8 @@ def use_http(store: ObjectsAndKeys, client: int, is_over: Callable[[], bool], ou
 
     version = 0
     with contextlib.closing(connection):
+        if client % len(SIZES):
+            send(request("GET", f"long/{client % LONG_FILES}"), None, STALL_SECONDS)
         while not is_over():
             version += 1
             if send(put, content(client, version)) is not None:
@@ -159,6 +173,8 @@ def load(store: ObjectsAndKeys, setup: Setup, options: argparse.Namespace, outco
     program = str(options.moorage)
     with contextlib.ExitStack() as running:
         mount = running.enter_context(mounted(store, program)) if setup.through_mount else None
+        for file in range(0 if mount else LONG_FILES):
+            replace(store.put(Api.OBJECTS, f"long/{file}", 0), body=CONTENT.tobytes().decode("latin-1")).send()
         threads = running.enter_context(ThreadPoolExecutor(options.clients + 1))
         end = time.monotonic() + options.seconds
 
@@ -197,6 +213,7 @@ def check(setup: Setup, cores: int, directory: Path, options: argparse.Namespace
         "JDK_JAVA_OPTIONS": f"-XX:ActiveProcessorCount={cores}",
         # Without another limit, glibc makes eight arenas for each core.
         "MALLOC_ARENA_TEST": str(8 * cores),
+        **setup.variables,
     }
     store: ObjectsAndKeys
     if setup.heap_mib:

@@ -162,6 +162,8 @@
               <JAVA_TOOL_OPTIONS>${image.sharing} -Xlog:cds*=off ${jvm_image_serve} -Djava.library.path=/app</JAVA_TOOL_OPTIONS>
               <!-- Java decodes file names by the locale. -->
               <LC_ALL>C.UTF-8</LC_ALL>
+              <!-- glibc would make eight arenas for each core of the machine, and each keeps the memory that it once needed. -->
+              <MALLOC_ARENA_MAX>4</MALLOC_ARENA_MAX>
               <!-- RocksDB's native library is there, and not in its jar. -->
               <LD_LIBRARY_PATH>/app</LD_LIBRARY_PATH>
             </environment>

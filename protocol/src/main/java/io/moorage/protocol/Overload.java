@@ -1,5 +1,6 @@
 package io.moorage.protocol;
 
+import com.google.common.util.concurrent.RateLimiter;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.moorage.protocol.v1.ErrorCode;
@@ -10,6 +11,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Recognizes failures for lack of memory or threads. They pass, and say nothing about the stored data.
@@ -23,6 +26,11 @@ public final class Overload {
     private static final int MAX_CAUSES = 16;
 
     private static final int RETRY_AFTER_MS = 200;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Overload.class);
+
+    /** Allows one warning in ten seconds, because all calls may fail at once. */
+    private static final RateLimiter WARNINGS = RateLimiter.create(0.1);
 
     private Overload() {}
 
@@ -44,6 +52,9 @@ public final class Overload {
 
     /** Returns a node's answer to a call that has found no memory or thread. The call may have taken effect. */
     public static Optional<ErrorDetail> detailOf(Throwable failure) {
+        failedAllocation(failure)
+                .filter(allocation -> WARNINGS.tryAcquire())
+                .ifPresent(allocation -> LOG.warn("a call has failed: {}", Reasons.of(allocation)));
         Optional<String> message = failure instanceof RejectedExecutionException
                 ? Optional.of("the call queue of this node is full")
                 : failedAllocation(failure).map(Reasons::of);

@@ -12,12 +12,14 @@ class HeapTrimmerTest {
     private long neededBytes = 96 * MIB;
     private Duration cpuTime = Duration.ZERO;
     private int collections;
+    private boolean wasIdle;
 
     private HeapTrimmer trimmer = newTrimmer(8192 * MIB);
 
     private HeapTrimmer newTrimmer(long maxHeapBytes) {
         return new HeapTrimmer(() -> heapBytes, maxHeapBytes, () -> cpuTime, isIdle -> {
             collections++;
+            wasIdle = isIdle;
             heapBytes = neededBytes;
             cpuTime = cpuTime.plusSeconds(2);
         });
@@ -30,6 +32,7 @@ class HeapTrimmerTest {
         run(1, Duration.ofSeconds(1));
 
         assertThat(collections).isOne();
+        assertThat(wasIdle).isFalse();
     }
 
     @Test
@@ -39,6 +42,7 @@ class HeapTrimmerTest {
             assertThat(collections).isEqualTo(time - 1);
             run(5, Duration.ofMillis(7));
             assertThat(collections).isEqualTo(time);
+            assertThat(wasIdle).isTrue();
         }
     }
 

@@ -174,7 +174,7 @@ class WorkTableTest {
 
     /** These serve one request or one command, which gets their errors, or only make requests faster. */
     private static final List<String> WITHOUT_LASTING_WORK =
-            List.of("BoundedCall", "ExtentCache", "CheckInstallationMain");
+            List.of("BoundedCall", "ExtentCache", "HeapTrimmer", "CheckInstallationMain");
 
     /** A condition, a field of a status, a failing job or a rule's finding repeats these warnings. */
     private static final Set<Reason> SHOWN_ELSEWHERE = EnumSet.of(

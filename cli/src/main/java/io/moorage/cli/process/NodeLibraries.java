@@ -29,13 +29,15 @@ final class NodeLibraries {
         if (libraries == null) {
             return classPath;
         }
-        Set<String> needed;
         try {
-            String list = Resources.toString(libraries, StandardCharsets.UTF_8);
-            needed = Set.copyOf(Splitter.onPattern("[:/]").splitToList(list.strip()));
+            return select(classPath, Resources.toString(libraries, StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    static String select(String classPath, String libraries) {
+        Set<String> needed = Set.copyOf(Splitter.onPattern("[:/]").splitToList(libraries.strip()));
         return Splitter.on(File.pathSeparatorChar)
                 .splitToStream(classPath)
                 .filter(entry -> {
