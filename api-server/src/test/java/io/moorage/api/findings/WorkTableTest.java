@@ -58,7 +58,7 @@ class WorkTableTest {
             "console",
             "operator");
     private static final Pattern WORKS_BY_ITSELF = Pattern.compile(
-            "ScheduledExecutor|ScheduledThreadPool|schedule(WithFixedDelay|AtFixedRate)|\\.newThread\\(|implements Reconciler|\\.inform\\(|runnableInformer");
+            "Timers\\.named|ScheduledExecutor|ScheduledThreadPool|schedule(WithFixedDelay|AtFixedRate)|\\.newThread\\(|implements Reconciler|\\.inform\\(|runnableInformer");
     private static final Pattern CALLS_OUTSIDE = Pattern.compile(
             "BoundedClient\\.(create|trusting|restrictedTo|tunnelingTo)|HttpClient\\.new|clientBuilder\\(|MoorageApi\\b");
     private static final Pattern WARNING = Pattern.compile("events\\.warning\\(\\s*[\\w.]+,\\s*Reason\\.([A-Z_]+)");
@@ -174,7 +174,7 @@ class WorkTableTest {
 
     /** These serve one request or one command, which gets their errors, or only make requests faster. */
     private static final List<String> WITHOUT_LASTING_WORK =
-            List.of("BoundedCall", "ExtentCache", "HeapTrimmer", "CheckInstallationMain");
+            List.of("BoundedCall", "ExtentCache", "HeapTrimmer", "Timers", "CheckInstallationMain");
 
     /** A condition, a field of a status, a failing job or a rule's finding repeats these warnings. */
     private static final Set<Reason> SHOWN_ELSEWHERE = EnumSet.of(
