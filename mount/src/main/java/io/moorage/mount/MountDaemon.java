@@ -18,6 +18,7 @@ import io.moorage.mount.linux.UnixSocket;
 import io.moorage.mount.remote.HttpTransport;
 import io.moorage.mount.remote.Transport;
 import io.moorage.mount.remote.Waiter;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.ServerRuntime;
 import io.moorage.protocol.v1.MountInfo;
@@ -144,7 +145,14 @@ public final class MountDaemon implements AutoCloseable {
     }
 
     private void acceptRequests() {
-        listener.acceptUntil(() -> closed, connection -> budget.threads().execute(() -> answer(connection)));
+        listener.acceptUntil(() -> closed, connection -> {
+            try {
+                budget.threads().execute(() -> answer(connection));
+            } catch (OutOfMemoryError e) {
+                Overload.warn("A request of a holder has found no thread", e);
+                connection.close();
+            }
+        });
     }
 
     private void answer(UnixSocket connection) {

@@ -50,11 +50,16 @@ public final class Overload {
                         .isPresent();
     }
 
+    /** Logs a failed allocation, unless another one was logged in the last ten seconds. */
+    public static void warn(String consequence, Throwable allocation) {
+        if (WARNINGS.tryAcquire()) {
+            LOG.warn("{}: {}", consequence, Reasons.of(allocation));
+        }
+    }
+
     /** Returns a node's answer to a call that has found no memory or thread. The call may have taken effect. */
     public static Optional<ErrorDetail> detailOf(Throwable failure) {
-        failedAllocation(failure)
-                .filter(allocation -> WARNINGS.tryAcquire())
-                .ifPresent(allocation -> LOG.warn("a call has failed: {}", Reasons.of(allocation)));
+        failedAllocation(failure).ifPresent(allocation -> warn("a call has failed", allocation));
         Optional<String> message = failure instanceof RejectedExecutionException
                 ? Optional.of("the call queue of this node is full")
                 : failedAllocation(failure).map(Reasons::of);

@@ -1,5 +1,6 @@
 package io.moorage.mount.budget;
 
+import io.moorage.protocol.Overload;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.Executor;
@@ -8,7 +9,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * A mount's share of the daemon's threads, for one kind of work. It always has one thread, so that a volume which is unavailable cannot
- * stop the others. It borrows more up to its limit, and queues the remaining tasks. Thread-safe.
+ * stop the others. It borrows more up to its limit, and queues the remaining tasks. A task whose thread cannot be started stays in the
+ * queue, so the owner must call {@link #tick}. Thread-safe.
  */
 @NullMarked
 public final class WorkerShare implements Executor {
@@ -35,21 +37,36 @@ public final class WorkerShare implements Executor {
 
     /** Passes a worker's place on to the next queued task, or frees it. */
     public synchronized void leave() {
-        Runnable next = queue.poll();
-        if (next != null) {
-            threads.execute(next);
-        } else if (--running > 0) {
+        if (!startNext() && --running > 0) {
             shared.release();
+        }
+    }
+
+    private boolean startNext() {
+        if (queue.isEmpty()) {
+            return false;
+        }
+        try {
+            threads.execute(queue.getFirst());
+        } catch (OutOfMemoryError e) {
+            Overload.warn("A task has to wait for a thread", e);
+            return false;
+        }
+        queue.removeFirst();
+        return true;
+    }
+
+    /** Starts the next queued task, if there is room. */
+    public synchronized void tick() {
+        if (!queue.isEmpty() && tryEnter()) {
+            leave();
         }
     }
 
     /** Runs a task that calls {@link #leave} itself. */
     public synchronized void enterAndRun(Runnable task) {
-        if (tryEnter()) {
-            threads.execute(task);
-        } else {
-            queue.add(task);
-        }
+        queue.add(task);
+        tick();
     }
 
     /** Takes back a task of {@link #enterAndRun}. Returns false if it has started. */

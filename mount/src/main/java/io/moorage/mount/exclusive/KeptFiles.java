@@ -121,8 +121,8 @@ final class KeptFiles {
                             .keySet())
                     .forEach(this::endRetry);
             if (openFiles.nextToRelease() != 0 && mayRelease() && !isReleasing) {
-                isReleasing = true;
                 mount.budget().threads().execute(this::releaseClosedFiles);
+                isReleasing = true;
             }
         }
     }

@@ -7,6 +7,7 @@ import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.mount.state.LossNote;
 import io.moorage.mount.state.MountCounters.Value;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.LogProgress;
@@ -317,8 +318,26 @@ final class LogSender implements Closeable {
         if (!isSending && isDue()) {
             isSending = true;
             state = state == State.OPENING ? State.RECOVERING : state;
-            mount.budget().threads().execute(this::sendWhileDue);
+            try {
+                mount.budget().threads().execute(this::send);
+            } catch (OutOfMemoryError e) {
+                postpone(e);
+            }
         }
+    }
+
+    private void send() {
+        try {
+            sendWhileDue();
+        } catch (OutOfMemoryError e) {
+            postpone(e);
+        }
+    }
+
+    /** Leaves the sending to the next tick. */
+    private synchronized void postpone(OutOfMemoryError cause) {
+        isSending = false;
+        Overload.warn("The changes of a mount have to wait", cause);
     }
 
     private void sendWhileDue() {

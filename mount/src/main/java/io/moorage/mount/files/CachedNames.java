@@ -126,7 +126,7 @@ final class CachedNames {
         try {
             request.setNameHolder(holder);
             return call.get();
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | OutOfMemoryError e) {
             if (!(e instanceof Errno errno) || errno.number() == Errno.EINTR || errno.number() == Errno.EIO) {
                 // The change may yet take effect, and must then wait for this mount as for any other.
                 holder = newHolder();

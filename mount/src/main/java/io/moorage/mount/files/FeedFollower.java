@@ -46,8 +46,8 @@ final class FeedFollower {
     /** Starts the next poll. The feed also reports this mount's own changes: without the wait for a tick, each would cost a further call. */
     synchronized void tick() {
         if (!polling && mount.clock().nanos() >= pausedUntil) {
-            polling = true;
             mount.budget().threads().execute(this::follow);
+            polling = true;
         }
     }
 

@@ -107,7 +107,12 @@ public final class ReadAhead {
             if (segment == null) {
                 break;
             }
-            source.fetch(segment);
+            try {
+                source.fetch(segment);
+            } catch (OutOfMemoryError e) {
+                // No thread fetches the segment, so a read that needs its bytes asks for them itself.
+                segment.end();
+            }
             next = segment.limit();
         }
         return next < end ? List.of() : claim(offset, end);

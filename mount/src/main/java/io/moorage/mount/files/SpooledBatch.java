@@ -224,7 +224,7 @@ final class SpooledBatch implements MountClient.Payload {
             while (data.hasRemaining()) {
                 file.write(parts);
             }
-        } catch (IOException e) {
+        } catch (IOException | OutOfMemoryError e) {
             sealed = true;
             throw e;
         }

@@ -1,6 +1,7 @@
 package io.moorage.mount.files;
 
 import com.google.protobuf.ByteString;
+import io.moorage.mount.budget.WorkerShare;
 import io.moorage.mount.files.MountedTree.Shown;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.RemoteErrors;
@@ -22,7 +23,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 
@@ -40,6 +40,7 @@ public final class VolumeFiles implements MountedTree {
     private final MountContext mount;
     private final Inodes inodes;
     private final HandleTable openFiles;
+    private final WorkerShare background;
     private final WriteBack writeBack;
     private final OpenCopies copies;
     private final HandleReads reads;
@@ -57,7 +58,7 @@ public final class VolumeFiles implements MountedTree {
     /** Reads what an earlier daemon has left in the mount's directory. Calls nothing before the first {@link #tick}. */
     public VolumeFiles(MountContext mount, MetadataCache cache) throws IOException {
         this.mount = mount;
-        Executor background = mount.budget().newShare(MAX_BACKGROUND_CALLS);
+        background = mount.budget().newShare(MAX_BACKGROUND_CALLS);
         Freshness freshness = new Freshness(mount.clock(), mount.isImmutable());
         inodes = new Inodes(mount, cache, freshness);
         openFiles = new HandleTable(mount, inodes);
@@ -85,6 +86,7 @@ public final class VolumeFiles implements MountedTree {
         if (!mount.isImmutable()) {
             feed.tick();
         }
+        background.tick();
         writeBack.tick();
         locks.tick();
         openFiles.all().forEach(handle -> handle.readAhead.clearIfIdle());

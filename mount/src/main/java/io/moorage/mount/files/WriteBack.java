@@ -2,9 +2,11 @@ package io.moorage.mount.files;
 
 import com.google.common.collect.Range;
 import io.moorage.mount.budget.DaemonBudget;
+import io.moorage.mount.budget.WorkerShare;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.remote.Waiter;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.MountRequest;
 import java.io.IOException;
@@ -21,7 +23,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -36,6 +37,7 @@ import org.slf4j.LoggerFactory;
  * <p>Each file has a queue of {@link SpooledBatch}es, which are committed one at a time and in order. So other mounts see a prefix of its
  * writes, never a gap. A batch is sent when it has 4 MiB, is a second old, or something waits for it. It keeps growing while the one
  * before it is on its way. If the cluster refuses a batch, the whole queue is dropped, and the file's handles report the error.
+ * After a failed allocation the queue is kept, and the next tick sends the batch again.
  *
  * <p>A write is accepted first and waits for room afterwards, so that no waiting thread holds a buffer.
  */
@@ -58,7 +60,7 @@ final class WriteBack {
         final Deque<SpooledBatch> batches = new ArrayDeque<>();
         long cost;
         boolean uploading;
-        /** The key of the first batch, if an earlier daemon has sent it. */
+        /** The key of the first batch, if an earlier daemon or attempt may have sent it. */
         @Nullable
         ChangeId inherited;
 
@@ -71,7 +73,7 @@ final class WriteBack {
     private final Inodes inodes;
     private final HandleTable openFiles;
     private final Path spool;
-    private final Executor uploaders;
+    private final WorkerShare uploaders;
     private final Map<Long, DirtyFile> files = new HashMap<>();
     private final Set<Long> recoveredRequests = new HashSet<>();
     private long cost;
@@ -156,7 +158,7 @@ final class WriteBack {
                         mount.clock().nanos());
                 try {
                     batch.add(requestId, offset, mount.clock().now(), data);
-                } catch (IOException e) {
+                } catch (IOException | OutOfMemoryError e) {
                     discard(batch);
                     throw e;
                 }
@@ -281,6 +283,7 @@ final class WriteBack {
     }
 
     synchronized void tick() {
+        uploaders.tick();
         files.values().forEach(this::startIfDue);
     }
 
@@ -324,12 +327,27 @@ final class WriteBack {
         } catch (Errno e) {
             drop(file, e);
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            LOG.error("Cannot send a batch of {}", spool, e);
-            drop(file, new Errno(Errno.EIO, Reasons.of(e)));
+            if (Overload.failedAllocation(e).isEmpty()) {
+                LOG.error("Cannot send a batch of {}", spool, e);
+                drop(file, new Errno(Errno.EIO, Reasons.of(e)));
+            } else if (keep(file, batch, id)) {
+                Overload.warn("A batch has to be sent again", e);
+                return;
+            }
         }
         if (id != null) {
             mount.ids().release(id);
         }
+    }
+
+    /** Leaves a batch and its key to the next attempt. Returns false if the batch is already finished. */
+    private synchronized boolean keep(DirtyFile file, SpooledBatch batch, @Nullable ChangeId id) {
+        if (file.batches.peekFirst() != batch) {
+            return false;
+        }
+        file.inherited = id == null ? null : new ChangeId(id.lane(), id.sequence(), true);
+        file.uploading = false;
+        return true;
     }
 
     private synchronized void finish(DirtyFile file, SpooledBatch batch) {

@@ -262,10 +262,10 @@ final class FuseRequest implements Caller {
 
     @Override
     public void willBlock() {
-        Runnable handOver = beforeBlocking;
-        beforeBlocking = null;
-        if (handOver != null) {
-            handOver.run();
+        if (beforeBlocking != null) {
+            // If the next reader cannot be started, this thread remains the reader.
+            beforeBlocking.run();
+            beforeBlocking = null;
         }
     }
 

@@ -276,6 +276,7 @@ final class RequestLoop {
 
     /** Logs slow calls, and ends queued requests that were interrupted. These need no thread, because their first wait fails. */
     void tick() {
+        workers.values().forEach(WorkerShare::tick);
         inFlight.values().forEach(request -> reportIfSlow(request, "waits for"));
         queued.forEach((request, task) -> {
             if (request.hasGivenUp() && workersOf(request).withdraw(task)) {

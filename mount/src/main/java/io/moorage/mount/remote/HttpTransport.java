@@ -59,7 +59,10 @@ public final class HttpTransport implements Transport {
             return response;
         } catch (GeneralSecurityException e) {
             throw new Failure("the CA certificates cannot be read: " + Reasons.of(e), stage, 0, false);
-        } catch (IOException | OutOfMemoryError e) {
+        } catch (OutOfMemoryError e) {
+            // Repeated failures in the stage ANSWERED end a call, and the writes that it carries are then dropped.
+            throw new Failure(Reasons.of(e), stage == Stage.ANSWERED ? Stage.SENT : stage, 0, false);
+        } catch (IOException e) {
             boolean timedOut = connection.wasStuck() && !attempt.waiter().hasGivenUp();
             String reason = connection.isPeerDead() ? "its machine acknowledges no packets" : Reasons.of(e);
             throw new Failure(timedOut ? "no answer in time" : reason, stage, 0, timedOut);

@@ -180,7 +180,7 @@ public final class MountLease {
         if (since == null || now - since > LANE_MEMORY.toNanos()) {
             try {
                 send(waiter, session, renewal().setRequest(ids.toIntroduction(id)), null);
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | OutOfMemoryError e) {
                 ids.release(id);
                 throw e;
             }
@@ -249,11 +249,11 @@ public final class MountLease {
         if (session == 0 || renewing || nanos() - renewedAt < interval.toNanos()) {
             return;
         }
-        renewing = true;
-        renewedAt = nanos();
         // A new attempt gets a new connection, perhaps to another server.
         Waiter attempt = background.atMost(RENEWAL_INTERVAL);
         threads.execute(() -> renew(attempt, session));
+        renewing = true;
+        renewedAt = nanos();
     }
 
     private void renew(Waiter waiter, long session) {

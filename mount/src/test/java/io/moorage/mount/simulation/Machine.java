@@ -79,6 +79,9 @@ final class Machine implements MountClock, Executor, Transport {
     /** Runs while the answer to a request is on its way. */
     Consumer<MountRequest> onAnswer = request -> {};
 
+    /** Whether each start of a thread fails. */
+    boolean lacksThreads;
+
     /** Counts the leases that the machine has been too slow for. */
     int lostLeases;
 
@@ -220,6 +223,9 @@ final class Machine implements MountClock, Executor, Transport {
 
     @Override
     public void execute(Runnable work) {
+        if (lacksThreads) {
+            throw new OutOfMemoryError("injected");
+        }
         String submitter = StackWalker.getInstance()
                 .walk(frames -> frames.map(StackWalker.StackFrame::getClassName)
                         .filter(name -> name.startsWith("io.moorage.mount.")
