@@ -319,13 +319,15 @@ public final class RequestPipeline {
             LOG.warn("request failed: {}", reason);
             // The allocation may have failed after a change was committed.
             boolean mayChange = !SAFE_METHODS.contains(exchange.context().req().getMethod());
-            return clusterError(new MoorageException(
+            MoorageException overload = new MoorageException(
                     ErrorCode.ERROR_CODE_SLOW_DOWN,
                     "this server is overloaded (" + reason + ")",
                     0,
                     mayChange,
                     Duration.ofSeconds(1),
-                    failure));
+                    failure);
+            exchange.audit().setFailure(overload);
+            return clusterError(overload);
         }
         if (failure instanceof UncheckedIOException unchecked) {
             return bodyError(unchecked.getCause());

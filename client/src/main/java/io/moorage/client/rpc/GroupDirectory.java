@@ -190,15 +190,19 @@ public final class GroupDirectory {
      */
     public ClusterSnapshot recentSnapshot() {
         if (System.nanoTime() - refreshedNanos > MAX_AGE_NANOS && isTakingSnapshot.compareAndSet(false, true)) {
-            DaemonThreads.named("cluster-snapshot")
-                    .newThread(() -> {
-                        try {
-                            refresh();
-                        } finally {
-                            isTakingSnapshot.set(false);
-                        }
-                    })
-                    .start();
+            Thread thread = DaemonThreads.named("cluster-snapshot").newThread(() -> {
+                try {
+                    refresh();
+                } finally {
+                    isTakingSnapshot.set(false);
+                }
+            });
+            try {
+                thread.start();
+            } catch (OutOfMemoryError e) {
+                isTakingSnapshot.set(false);
+                throw e;
+            }
         }
         return snapshot;
     }

@@ -304,7 +304,7 @@ final class NodeCalls implements AutoCloseable {
             if (alone) {
                 sendFirst();
             } else {
-                sender.execute(this::sendQueue);
+                startSender();
             }
         }
 
@@ -324,7 +324,16 @@ final class NodeCalls implements AutoCloseable {
                     return;
                 }
             }
-            sender.execute(this::sendQueue);
+            startSender();
+        }
+
+        /** Sends on the caller's thread if no other can be started, because the queue also has the calls of others. */
+        private void startSender() {
+            try {
+                sender.execute(this::sendQueue);
+            } catch (OutOfMemoryError e) {
+                sendQueue();
+            }
         }
 
         private void sendQueue() {

@@ -48,7 +48,7 @@ public final class StripeRead implements AutoCloseable {
     public static final class TooFewShardsException extends IOException {
         private static final long serialVersionUID = 1;
 
-        /** @param overload the failure of a shard that may well be intact */
+        /** @param overload the failure of a shard that may well be intact; null if too few shards remain even with such shards */
         TooFewShardsException(String message, @Nullable Throwable overload) {
             super(message, overload);
         }
@@ -142,6 +142,7 @@ public final class StripeRead implements AutoCloseable {
             throw failure;
         }
         failed.failure = failure;
+        failed.failedAt = position;
         line.remove(failed);
         line.add(failed);
         close();
@@ -155,12 +156,18 @@ public final class StripeRead implements AutoCloseable {
         List<Source> failed =
                 line.stream().filter(source -> source.failure != null).toList();
         String reasons = failed.stream().map(Source::describeFailure).collect(Collectors.joining());
+        // A shard that has failed at an earlier position may be intact at this one.
+        long lost = failed.stream()
+                .filter(source -> source.failedAt == position)
+                .filter(source -> !Overload.isCauseOf(Objects.requireNonNull(source.failure)))
+                .count();
+        boolean maySuffice = line.size() - lost >= code.data();
         return new TooFewShardsException(
                 "fewer than " + code.data() + " of " + code.width() + " shards can be read: "
                         + (code.width() - line.size()) + " cannot be asked" + reasons,
                 failed.stream()
                         .map(source -> Objects.requireNonNull(source.failure))
-                        .filter(Overload::isCauseOf)
+                        .filter(failure -> maySuffice && Overload.isCauseOf(failure))
                         .findFirst()
                         .orElse(null));
     }
@@ -240,6 +247,7 @@ public final class StripeRead implements AutoCloseable {
         private final Outlook outlook;
         private @Nullable BulkRead call;
         private BulkRead.@Nullable Failure failure;
+        private int failedAt;
         private long waitedNanos;
 
         Source(int shard) {

@@ -14,6 +14,7 @@ import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.ErrorDetails;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.bulk.BulkMessage;
 import io.moorage.protocol.bulk.BulkRead;
 import io.moorage.protocol.stripe.Shards.Outlook;
@@ -159,6 +160,18 @@ class StripeReadTest {
         group.check(0, CELL_BYTES);
     }
 
+    @Test
+    void anOverloadIsTheCauseOnlyIfItsShardsWouldSuffice() throws IOException {
+        Group group = new Group(FOUR_TWO, bytes(new Random(6), 8 * CELL_BYTES), 0);
+        group.overloaded.add(3);
+        group.lose(0b001011, false);
+        assertThatThrownBy(() -> group.check(3 * CELL_BYTES, 5 * CELL_BYTES)).matches(Overload::isCauseOf);
+        group.lose(0b001111, false);
+        assertThatThrownBy(() -> group.check(3 * CELL_BYTES, 5 * CELL_BYTES))
+                .isInstanceOf(StripeRead.TooFewShardsException.class)
+                .hasNoCause();
+    }
+
     private static byte[] bytes(Random random, int length) {
         byte[] bytes = new byte[length];
         random.nextBytes(bytes);
@@ -203,6 +216,9 @@ class StripeReadTest {
         final List<Integer> requested = new ArrayList<>();
         final Set<Integer> hanging = new HashSet<>();
         final Set<Integer> slow = new HashSet<>();
+        /** The lost slots that answer SLOW_DOWN. */
+        final Set<Integer> overloaded = new HashSet<>();
+
         int lost;
         boolean isLossKnown;
 
@@ -274,7 +290,10 @@ class StripeReadTest {
                 trailers.put(
                         ErrorDetails.KEY,
                         ErrorDetail.newBuilder()
-                                .setCode(ErrorCode.ERROR_CODE_EXTENT_MISSING)
+                                .setCode(
+                                        overloaded.contains(slot)
+                                                ? ErrorCode.ERROR_CODE_SLOW_DOWN
+                                                : ErrorCode.ERROR_CODE_EXTENT_MISSING)
                                 .build());
                 listener.onClose(Status.NOT_FOUND, trailers);
                 return;

@@ -48,7 +48,7 @@ final class MissingExtents {
      *               MOVING ──┴─▶ UNAVAILABLE
      * </pre>
      *
-     * A download that meets an overload leads from DOUBTFUL and UNAVAILABLE back to QUEUED.
+     * A download that meets an overload leads from DOUBTFUL back to QUEUED. It does not withdraw a known loss.
      */
     private enum State {
         /** Its writer may still deliver it. */
@@ -190,7 +190,7 @@ final class MissingExtents {
         }
         item.attempts = Math.min(item.attempts, OVERLOAD_STEP);
         item.dueNanos = nanoTime.getAsLong() + BACK_OFF.delay(item.attempts).toNanos();
-        if (item.state == State.DOUBTFUL || item.state == State.UNAVAILABLE) {
+        if (item.state == State.DOUBTFUL) {
             setState(item, State.QUEUED);
         }
         lastOverload = cause;

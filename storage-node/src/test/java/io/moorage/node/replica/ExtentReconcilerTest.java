@@ -246,8 +246,7 @@ class ExtentReconcilerTest {
             shares.downloader = new StoredShares.OnDisk(disk, peers);
             add(1, false);
             downloadAfter(5);
-            reconciler.resolveDoubt(key(0), true);
-            assertThat(reconciler.unavailable()).isEqualTo(1);
+            assertThat(reconciler.doubtful()).containsExactly(key(0));
 
             answer.set(ErrorCode.ERROR_CODE_SLOW_DOWN);
             downloadAfter(5);

@@ -34,6 +34,14 @@ class MissingExtentsTest {
     }
 
     @Test
+    void anOverloadDoesNotWithdrawAKnownLoss() {
+        missing.add(EXTENT, 0);
+        failDownload(false);
+        missing.postpone(EXTENT, "a peer is overloaded");
+        assertThat(missing.unavailable()).isEqualTo(1);
+    }
+
+    @Test
     void theSumsAgreeWithTheExtents() {
         Random random = new Random(9);
         for (int step = 0; step < 5000; step++) {

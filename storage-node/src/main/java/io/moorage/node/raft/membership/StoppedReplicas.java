@@ -13,6 +13,7 @@ import io.moorage.node.replica.Replica;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.ExponentialBackoff;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SystemFiles;
 import io.moorage.protocol.v1.ClosedLog;
@@ -61,7 +62,7 @@ public final class StoppedReplicas {
         FAILED,
         /** Like FAILED, for a damaged state that the other members could not replace. */
         STRANDED,
-        /** Opens again when there is space. */
+        /** Lacked disk space, or the memory or a thread to open. Opens again when there is space. */
         OUT_OF_SPACE,
         /** Opens again when it has its data keys. */
         LOCKED,
@@ -331,7 +332,9 @@ public final class StoppedReplicas {
             stopped.put(
                     group,
                     Stopped.now(
-                            Disk.isFull(e) ? Cause.OUT_OF_SPACE : Cause.FAILED,
+                            Disk.isFull(e) || Overload.failedAllocation(e).isPresent()
+                                    ? Cause.OUT_OF_SPACE
+                                    : Cause.FAILED,
                             "it could not be opened: " + Reasons.of(e)));
         }
     }
