@@ -12,7 +12,6 @@ import contextlib
 import http.client
 import os
 import re
-import subprocess
 import sys
 import tempfile
 import threading
@@ -30,6 +29,7 @@ from comparison.request import HOST, Request
 from comparison.rows import KIB, MIB, Api
 from comparison.single import Serve
 from comparison.store import BUCKET
+from mounts import unmount
 
 SIZES = (8 * MIB, MIB, 60 * KIB, 4 * KIB)
 CONTENT = memoryview(os.urandom(max(SIZES) + MIB))
@@ -155,7 +155,8 @@ def mounted(store: ObjectsAndKeys, program: str) -> Iterator[Path]:
     path = store.directory / "mount"
     path.mkdir()
     store.run(program, "volume", "create", "work", "--mountable")
-    store.spawn("holder", program, "mount", f"--state-directory={store.directory}/state", "work", str(path))
+    state = f"--state-directory={store.directory}/state"
+    store.spawn("holder", program, "mount", state, "work", str(path))
 
     def find_daemon() -> int:
         if not path.is_mount():
@@ -165,8 +166,10 @@ def mounted(store: ObjectsAndKeys, program: str) -> Iterator[Path]:
     try:
         store.pids["daemon"] = store.retry(find_daemon)
         yield path
+        store.run(program, "unmount", state, str(path))
     finally:
-        subprocess.run([program, "unmount", "--force", str(path)], env=store.environment, capture_output=True, check=False)
+        # A mount without its server would block whatever reads the directory.
+        unmount(path)
 
 
 def load(store: ObjectsAndKeys, setup: Setup, options: argparse.Namespace, outcome: Outcome) -> None:

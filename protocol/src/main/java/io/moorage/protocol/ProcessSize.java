@@ -44,7 +44,7 @@ public record ProcessSize(int machineCores, long heapBytes, long bufferBytes) {
 
     /** Returns how many threads of a storage node may send extents. Each can hold 1 MiB. */
     public int sendingThreads() {
-        return (int) Longs.constrainToRange(bufferBytes / (4 * MIB), 8, 64);
+        return (int) Longs.constrainToRange(bufferBytes / (4 * MIB), 16, 64);
     }
 
     /** Returns the memory for data that downloads have requested, and not yet passed on. */

@@ -63,6 +63,7 @@ import org.slf4j.LoggerFactory;
  * <tr><td>handler</td><td>starts calls and sends answers; tasks never block</td></tr>
  * <tr><td>call</td><td>reads, which may wait for the log to be applied</td></tr>
  * <tr><td>read</td><td>transfers of extents and checkpoints, as slow as their receivers</td></tr>
+ * <tr><td>check</td><td>checks of references</td></tr>
  * <tr><td>propose</td><td>appends batches to the log, which may wait for its queue and syncs</td></tr>
  * <tr><td>sync</td><td>syncs of extent files, flushes of states</td></tr>
  * <tr><td>maintenance</td><td>a single thread for audits and for freeing extents</td></tr>
@@ -158,7 +159,7 @@ public final class StorageNode implements AutoCloseable {
                     housekeeping::problems,
                     clock.millis(),
                     pool("admin", 16, 1024));
-            ServerServiceDefinition extents = new ExtentServiceImpl(raft, space, clock, reads, downloads).definition();
+            ServerServiceDefinition extents = new ExtentServiceImpl(raft, space, clock, reads, pool("check", 16, 1024), downloads).definition();
             List<ServerInterceptor> authorization = tls == null ? List.of() : List.of(new CallerRoles());
             ServerCallExecutorSupplier executors = GrpcCalls.executors(handlers);
             bulk = new BulkServer(

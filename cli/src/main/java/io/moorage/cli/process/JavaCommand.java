@@ -45,7 +45,7 @@ public final class JavaCommand {
         String options = System.getProperty(CHILD_JVM_OPTIONS, System.getenv(JVM_OPTIONS));
         if (options != null && !options.isBlank()) {
             if (choosesCollector(options)) {
-                command.removeAll(JvmOptions.of("collector"));
+                command.removeAll(JvmOptions.of("collector", "cluster_collector"));
             }
             command.addAll(List.of(options.trim().split("\\s+")));
         }
@@ -98,6 +98,9 @@ public final class JavaCommand {
     private static List<String> jvm(ManagedProcess process, ClassArchive archive, int heapMiB) {
         List<String> command = base();
         command.addAll(JvmOptions.of("cluster"));
+        if (command.containsAll(JvmOptions.of("collector"))) {
+            command.addAll(JvmOptions.of("cluster_collector"));
+        }
         // The JVM warns about this option on other systems.
         if (System.getProperty("os.name").equals("Linux") && Runtime.version().feature() >= FIRST_JDK_WITH_TRIM) {
             command.addAll(JvmOptions.of("trim"));

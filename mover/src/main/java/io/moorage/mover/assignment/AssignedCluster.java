@@ -57,7 +57,7 @@ public final class AssignedCluster implements AutoCloseable {
     /** Two restores can hold 16 with files that the budget slows down. The other jobs must still get some. */
     private static final int MAX_UPLOADS = 24;
 
-    /** 32 MiB, in pieces of 512 KiB. */
+    /** 32 MiB, in pieces of 256 KiB. */
     private static final int READ_PIECES = 128;
 
     private static final Duration NODE_TIMEOUT = Duration.ofSeconds(2);

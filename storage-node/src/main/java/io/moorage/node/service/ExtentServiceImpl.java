@@ -78,15 +78,18 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
     private final DownloadPool downloads;
     private final PacedChecks checks;
 
-    /** @param executor runs reads, which block on the disk and on slow receivers */
+    /**
+     * @param executor runs reads, which block on the disk and on slow receivers
+     * @param checkExecutor runs checks of references, which may take hours
+     */
     public ExtentServiceImpl(
-            RaftHost raft, DiskSpace space, InstantSource clock, Executor executor, DownloadPool downloads) {
+            RaftHost raft, DiskSpace space, InstantSource clock, Executor executor, Executor checkExecutor, DownloadPool downloads) {
         this.downloads = downloads;
         this.raft = raft;
         this.space = space;
         this.clock = clock;
         this.executor = executor;
-        this.checks = new PacedChecks(executor, System::nanoTime, TimeUnit.NANOSECONDS::sleep);
+        this.checks = new PacedChecks(checkExecutor, System::nanoTime, TimeUnit.NANOSECONDS::sleep);
     }
 
     /** Returns the definition to serve. Its Read and Write are the {@link BulkMethods}. */
