@@ -8,6 +8,7 @@ import argparse
 import configparser
 import contextlib
 import itertools
+import re
 import shutil
 import statistics
 import sys
@@ -20,13 +21,14 @@ from compare import CHECKOUT, launcher, names, number
 from comparison import BenchError
 from comparison.moorage import Moorage
 from comparison.request import Request
-from comparison.rows import MAX_SMALL_SET, MIB, ROWS, Operation, Row
+from comparison.rows import KIB, MAX_SMALL_SET, MIB, ROWS, Api, Operation, Row
 from comparison.single import SINGLE_PEERS, Serve
 from comparison.store import PORTS_PER_STORE, Store, find_program
 from comparison.turn import run_turn
 
 STORES = ("serve", "up-1", "up-3", "other-serve", "other-up-1", "other-up-3", *SINGLE_PEERS)
-COLUMNS = ("first start, s", "restart, s", "idle memory, MiB", "idle CPU, % of a core", "first requests", "memory after them, MiB")
+COLUMNS: tuple[str, ...] = ("first start, s", "restart, s", "idle memory, MiB", "idle CPU, % of a core", "first requests", "memory after them, MiB")
+COLUMNS += ("idle proportional set size, MiB", "threads of a node under a light load")
 FIRST_ROWS = [row for row in ROWS if row.name in ("put-4k", "get-4k", "key-put", "key-get")]
 # Requests of one row before the next row follows.
 BATCH = 4 * MAX_SMALL_SET
@@ -88,6 +90,24 @@ def measure_idle(store: Store, options: argparse.Namespace) -> tuple[float, floa
     return store.resident_bytes() / MIB, 100 * (sum(store.cpu_seconds().values()) - before) / options.idle
 
 
+def proportional_mib(store: Store) -> float:
+    """Unlike resident memory, this counts a page once if the processes share it."""
+    rollups = "".join(Path(f"/proc/{pid}/smaps_rollup").read_text() for pid in store.pids.values())
+    return sum(map(int, re.findall(r"^Pss: +(\d+)", rollups, re.MULTILINE))) * KIB / MIB
+
+
+def most_threads_of_a_node(store: Store) -> int:
+    """Sends ten requests a second for half a minute."""
+    nodes = [pid for name, pid in store.pids.items() if "node" in name] or list(store.pids.values())
+    most = 0
+    for step in range(150):
+        store.put(Api.OBJECTS, f"light/{step}", 300 * KIB if step % 2 else 4 * KIB).send()
+        store.get(Api.OBJECTS, f"light/{step}").send()
+        most = max(most, *(len(list(Path(f"/proc/{pid}/task").iterdir())) for pid in nodes))
+        time.sleep(0.2)
+    return most
+
+
 def measure(stores: dict[str, Store], options: argparse.Namespace) -> dict[tuple[str, str], list[float]]:
     figures: dict[tuple[str, str], list[float]] = defaultdict(list)
     for turn in range(options.turns):
@@ -106,6 +126,8 @@ def measure(stores: dict[str, Store], options: argparse.Namespace) -> dict[tuple
                 figures[name, COLUMNS[5]].append(store.resident_bytes() / MIB)
             if turn == 0 and name in options.idle_stores:
                 figures[name, COLUMNS[2]], figures[name, COLUMNS[3]] = ([it] for it in measure_idle(store, options))
+                figures[name, COLUMNS[6]] = [proportional_mib(store)]
+                figures[name, COLUMNS[7]] = [most_threads_of_a_node(store)]
             store.stop()
             shutil.rmtree(store.directory)
             print(name, *(f"{figures[name, it][-1]:.2f}" for it in COLUMNS if figures[name, it]), file=sys.stderr)

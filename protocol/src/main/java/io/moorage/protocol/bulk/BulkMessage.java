@@ -27,8 +27,8 @@ public record BulkMessage<T extends Message>(T fields, ByteBuf data) {
 
     /**
      * The pool for the data of messages, and for the buffers of bulk connections. Netty frees a chunk of a pool as soon as it is empty, and
-     * clears each new one. With its two arenas for each core and chunks of 4 MiB, that takes a tenth of the CPU time of a read. So this pool
-     * has one arena, with chunks of 16 MiB unless the process is small.
+     * clears each new one. With its two arenas for each core, that takes a tenth of the CPU time of a read. So this pool has one
+     * arena. Its chunks have 4 MiB, because the first one is resident even in an idle process.
      *
      * <p>Its buffers begin at pages, so direct I/O can write them. They would otherwise begin 16 bytes after one, where the kernel of an
      * AMD EPYC copies from the page cache four times as slowly.

@@ -29,7 +29,7 @@ public final class RatisSettings {
     /** Ratis allocates this much direct memory for each replica, and requires that an entry fits. */
     private static final int WRITE_BUFFER_BYTES = MAX_ENTRY_BYTES + (64 << 10);
 
-    /** Three pools of Netty grow in chunks of up to 16 MiB. */
+    /** For the three pools of Netty. {@link io.moorage.protocol.ProcessSize} bounds what transfers take from them. */
     private static final long TRANSFER_BYTES = 96 << 20;
 
     private RatisSettings() {}
