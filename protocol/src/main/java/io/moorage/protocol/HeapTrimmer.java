@@ -1,10 +1,13 @@
 package io.moorage.protocol;
 
+import com.google.common.primitives.Longs;
 import com.sun.management.HotSpotDiagnosticMXBean;
+import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
@@ -12,13 +15,23 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Keeps the heap as large as its live objects need, whatever its maximum is. The serial collector of JDK 25 lets the old generation grow
  * to that maximum before it collects it, and shrinks the heap only then. So this class asks for a full collection when the heap has
- * outgrown the last one by half, and once when the process has become idle. For one thread.
+ * outgrown the last one by half, and once when the process has become idle.
+ *
+ * <p>The young generation follows the size of the old one, and so is small in a tight heap. When work fills it many times a second, this
+ * class enlarges the heap again. For one thread.
  */
 @NullMarked
 public final class HeapTrimmer {
     /** A smaller heap is not worth a pause of a tenth of a second. */
     static final long MIN_TRIMMED_BYTES = 192L << 20;
 
+    /** A smaller heap is tight. `serve` starts with a little more. */
+    static final long TIGHT_BYTES = 90L << 20;
+
+    /** A collection of the young generation takes about 2 ms, however small that generation is. */
+    static final int MAX_COLLECTIONS_PER_STEP = 5;
+
+    private static final long ROOMY_OLD_GENERATION_BYTES = 128L << 20;
     private static final String MIN_FREE = "MinHeapFreeRatio";
     private static final String MAX_FREE = "MaxHeapFreeRatio";
 
@@ -27,25 +40,32 @@ public final class HeapTrimmer {
     /** 3% of a core in a period. The periodic jobs need less than 1%. */
     private static final Duration MAX_IDLE_CPU = Duration.ofMillis(30L * STEPS_PER_PERIOD);
 
-    interface Collector {
-        /** @param isIdle whether the heap should keep no room for work */
-        void collect(boolean isIdle);
+    /** How much free memory a full collection leaves in the heap. */
+    enum Room {
+        NONE,
+        USUAL,
+        AMPLE
     }
 
     private final LongSupplier heapBytes;
     private final Supplier<Duration> cpuTime;
-    private final Collector collector;
+    private final LongSupplier collections;
+    private final Consumer<Room> collector;
     private final long minTrimmedBytes;
     private long allowedBytes;
     private int steps;
     private Duration cpuBeforePeriod;
     private boolean hasWorked;
+    private long collectionsBeforeStep;
+    /** Allows one attempt in each period, except for the first one, in which the process starts. */
+    private boolean mayEnlarge;
 
-    HeapTrimmer(LongSupplier heapBytes, long maxHeapBytes, Supplier<Duration> cpuTime, Collector collector) {
+    HeapTrimmer(LongSupplier heapBytes, long maxHeapBytes, Supplier<Duration> cpuTime, LongSupplier collections, Consumer<Room> collector) {
         // In a small container, a heap at its maximum leaves no room for a command beside the server.
         this.minTrimmedBytes = Math.min(MIN_TRIMMED_BYTES, maxHeapBytes / 4 * 3);
         this.heapBytes = heapBytes;
         this.cpuTime = cpuTime;
+        this.collections = collections;
         this.collector = collector;
         this.allowedBytes = allowance(heapBytes.getAsLong());
         this.cpuBeforePeriod = cpuTime.get();
@@ -56,24 +76,33 @@ public final class HeapTrimmer {
                 Runtime.getRuntime()::totalMemory,
                 Runtime.getRuntime().maxMemory(),
                 () -> ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO),
+                () -> ManagementFactory.getGarbageCollectorMXBeans().stream().mapToLong(GarbageCollectorMXBean::getCollectionCount).sum(),
                 HeapTrimmer::collectHeap);
         Future<?> unused = Timers.named("heap-trimmer").scheduleWithFixedDelay(trimmer::step, 1, 1, TimeUnit.SECONDS);
     }
 
-    /** The young generation follows the size of the old one, so a heap that stayed as tight under load would be collected too often. */
-    private static void collectHeap(boolean isIdle) {
+    private static void collectHeap(Room room) {
         HotSpotDiagnosticMXBean jvm =
-                isIdle ? ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class) : null;
+                room == Room.USUAL ? null : ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
         if (jvm == null) {
             System.gc();
             return;
         }
         String min = jvm.getVMOption(MIN_FREE).getValue();
         String max = jvm.getVMOption(MAX_FREE).getValue();
-        // The JVM refuses a minimum above the maximum, hence the order.
-        jvm.setVMOption(MIN_FREE, "0");
-        jvm.setVMOption(MAX_FREE, "5");
+        if (room == Room.NONE) {
+            setFreePercent(jvm, "0", "5");
+        } else {
+            long usedBytes = Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
+            setFreePercent(jvm, Long.toString(Longs.constrainToRange(100 - 100 * usedBytes / ROOMY_OLD_GENERATION_BYTES, 0, 90)), "100");
+        }
         System.gc();
+        setFreePercent(jvm, min, max);
+    }
+
+    private static void setFreePercent(HotSpotDiagnosticMXBean jvm, String min, String max) {
+        // The JVM refuses a minimum above the maximum at any time.
+        jvm.setVMOption(MIN_FREE, "0");
         jvm.setVMOption(MAX_FREE, max);
         jvm.setVMOption(MIN_FREE, min);
     }
@@ -81,13 +110,20 @@ public final class HeapTrimmer {
     /** To be called every second. */
     void step() {
         if (heapBytes.getAsLong() > allowedBytes) {
-            collect(false);
+            collect(Room.USUAL);
+        }
+        long collectionsInStep = collections.getAsLong() - collectionsBeforeStep;
+        collectionsBeforeStep += collectionsInStep;
+        if (mayEnlarge && collectionsInStep > MAX_COLLECTIONS_PER_STEP && heapBytes.getAsLong() < TIGHT_BYTES) {
+            mayEnlarge = false;
+            collect(Room.AMPLE);
         }
         if (++steps == STEPS_PER_PERIOD) {
             steps = 0;
+            mayEnlarge = true;
             boolean isIdle = cpuTime.get().minus(cpuBeforePeriod).compareTo(MAX_IDLE_CPU) < 0;
             if (isIdle && hasWorked) {
-                collect(true);
+                collect(Room.NONE);
             }
             hasWorked = !isIdle;
             // After the collection, which is no work that calls for another one.
@@ -95,8 +131,8 @@ public final class HeapTrimmer {
         }
     }
 
-    private void collect(boolean isIdle) {
-        collector.collect(isIdle);
+    private void collect(Room room) {
+        collector.accept(room);
         allowedBytes = allowance(heapBytes.getAsLong());
     }
 

@@ -3,13 +3,12 @@ package io.moorage.protocol;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -17,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * A bounded pool that has only as many threads as its tasks need at once. The JDK's pools with a queue start a thread for each task until
  * they are full, and then wake their threads in turn, so that a few tasks a second keep all of them alive.
  *
- * <p>Here a task goes to the thread that became idle last, or else to a new thread, or else to the queue. If that is full, the task is
- * rejected.
+ * <p>Here a task wakes the thread that became idle last, or else starts a new thread, or else waits in the queue. If that is full, the task
+ * is rejected.
  */
 @NullMarked
 public final class OnDemandPool extends ThreadPoolExecutor {
@@ -38,7 +37,7 @@ public final class OnDemandPool extends ThreadPoolExecutor {
         allowCoreThreadTimeOut(true);
         // The superclass calls this handler if no thread is idle, and it cannot start another.
         setRejectedExecutionHandler((task, pool) -> {
-            if (isShutdown() || !tasks.place(task, true) || (isShutdown() && remove(task))) {
+            if (isShutdown() || !tasks.placeWithoutThread(task) || (isShutdown() && remove(task))) {
                 throw new RejectedExecutionException("the pool " + name + (isShutdown() ? " has stopped" : " is full"));
             }
             // The last thread may have ended meanwhile.
@@ -49,63 +48,70 @@ public final class OnDemandPool extends ThreadPoolExecutor {
     private static final class Tasks extends LinkedBlockingQueue<Runnable> {
         private static final long serialVersionUID = 1;
 
-        /** Each idle thread waits for one of these. The monitor guards it, and every addition to the queue. */
-        private final transient Deque<CompletableFuture<@Nullable Runnable>> idle = new ArrayDeque<>();
+        private final int capacity;
+        /** Guards the fields below, and every addition to the queue. */
+        private final ReentrantLock lock = new ReentrantLock();
+        /** The idle threads that have not been woken. The first one became idle last. */
+        private final transient Deque<Condition> asleep = new ArrayDeque<>();
+
+        private int idleThreads;
 
         Tasks(int capacity) {
-            super(capacity);
+            this.capacity = capacity;
         }
 
         @Override
         public boolean offer(Runnable task) {
-            return place(task, false);
+            return place(task, 0);
         }
 
-        boolean place(Runnable task, boolean mayQueue) {
-            while (true) {
-                CompletableFuture<@Nullable Runnable> thread;
-                synchronized (idle) {
-                    thread = idle.poll();
-                    if (thread == null) {
-                        return mayQueue && super.offer(task);
-                    }
-                }
-                if (thread.complete(task)) {
-                    return true;
-                }
+        boolean placeWithoutThread(Runnable task) {
+            return place(task, capacity);
+        }
+
+        private boolean place(Runnable task, int tasksWithoutThread) {
+            lock.lock();
+            try {
+                boolean isPlaced = size() - idleThreads < tasksWithoutThread && super.offer(task);
+                wakeOne();
+                return isPlaced;
+            } finally {
+                lock.unlock();
             }
         }
 
         @Override
         public @Nullable Runnable poll(long timeout, TimeUnit unit) throws InterruptedException {
-            CompletableFuture<@Nullable Runnable> next = new CompletableFuture<>();
-            synchronized (idle) {
-                Runnable queued = poll();
-                if (queued != null) {
-                    return queued;
-                }
-                idle.push(next);
-            }
+            lock.lock();
             try {
-                return next.get(timeout, unit);
-            } catch (TimeoutException | ExecutionException e) {
-                return stopWaiting(next);
-            } catch (InterruptedException e) {
-                Runnable task = stopWaiting(next);
-                if (task == null) {
-                    throw e;
+                idleThreads++;
+                for (long nanos = unit.toNanos(timeout); isEmpty() && nanos > 0; ) {
+                    nanos = sleep(nanos);
                 }
-                return task;
+                return poll();
+            } finally {
+                idleThreads--;
+                wakeOne();
+                lock.unlock();
             }
         }
 
-        /** Returns the task that has arrived at the last moment, if any. */
-        private @Nullable Runnable stopWaiting(CompletableFuture<@Nullable Runnable> next) {
-            synchronized (idle) {
-                idle.removeLastOccurrence(next);
+        @SuppressWarnings("WaitNotInLoop")
+        private long sleep(long nanos) throws InterruptedException {
+            Condition wakeUp = lock.newCondition();
+            asleep.push(wakeUp);
+            try {
+                return wakeUp.awaitNanos(nanos);
+            } finally {
+                asleep.removeLastOccurrence(wakeUp);
             }
-            next.complete(null);
-            return next.join();
+        }
+
+        /** Only one thread wakes at a time, and it wakes the next. So a burst costs its caller one system call, and running threads take most of it. */
+        private void wakeOne() {
+            if (!isEmpty() && idleThreads > 0 && idleThreads == asleep.size()) {
+                asleep.pop().signal();
+            }
         }
     }
 }

@@ -12,14 +12,16 @@ class HeapTrimmerTest {
     private long neededBytes = 96 * MIB;
     private Duration cpuTime = Duration.ZERO;
     private int collections;
-    private boolean wasIdle;
+    private HeapTrimmer.Room room;
+    private int youngCollections;
+    private int youngCollectionsPerStep;
 
     private HeapTrimmer trimmer = newTrimmer(8192 * MIB);
 
     private HeapTrimmer newTrimmer(long maxHeapBytes) {
-        return new HeapTrimmer(() -> heapBytes, maxHeapBytes, () -> cpuTime, isIdle -> {
+        return new HeapTrimmer(() -> heapBytes, maxHeapBytes, () -> cpuTime, () -> youngCollections, wanted -> {
             collections++;
-            wasIdle = isIdle;
+            room = wanted;
             heapBytes = neededBytes;
             cpuTime = cpuTime.plusSeconds(2);
         });
@@ -32,7 +34,7 @@ class HeapTrimmerTest {
         run(1, Duration.ofSeconds(1));
 
         assertThat(collections).isOne();
-        assertThat(wasIdle).isFalse();
+        assertThat(room).isEqualTo(HeapTrimmer.Room.USUAL);
     }
 
     @Test
@@ -42,7 +44,7 @@ class HeapTrimmerTest {
             assertThat(collections).isEqualTo(time - 1);
             run(5, Duration.ofMillis(7));
             assertThat(collections).isEqualTo(time);
-            assertThat(wasIdle).isTrue();
+            assertThat(room).isEqualTo(HeapTrimmer.Room.NONE);
         }
     }
 
@@ -60,9 +62,29 @@ class HeapTrimmerTest {
         assertThat(collections).isEqualTo(2);
     }
 
+    @Test
+    void aTightHeapThatIsCollectedOftenIsEnlargedOnceInAPeriodAfterTheStart() {
+        heapBytes = HeapTrimmer.TIGHT_BYTES - 1;
+        neededBytes = heapBytes;
+        youngCollectionsPerStep = HeapTrimmer.MAX_COLLECTIONS_PER_STEP + 1;
+        run(1, Duration.ofSeconds(1));
+        assertThat(collections).isZero();
+        run(2, Duration.ofSeconds(1));
+        assertThat(collections).isEqualTo(2);
+        assertThat(room).isEqualTo(HeapTrimmer.Room.AMPLE);
+
+        youngCollectionsPerStep--;
+        run(2, Duration.ofSeconds(1));
+        youngCollectionsPerStep++;
+        heapBytes++;
+        run(2, Duration.ofSeconds(1));
+        assertThat(collections).isEqualTo(2);
+    }
+
     private void run(int periods, Duration cpuPerSecond) {
         for (int i = 0; i < periods * HeapTrimmer.STEPS_PER_PERIOD; i++) {
             cpuTime = cpuTime.plus(cpuPerSecond);
+            youngCollections += youngCollectionsPerStep;
             trimmer.step();
         }
     }

@@ -67,6 +67,25 @@ class OnDemandPoolTest {
     }
 
     @Test
+    void aBurstWakesEveryIdleThreadAndIsNotLimitedByTheQueue() throws Exception {
+        for (int round = 0; round < 200; round++) {
+            await().pollInterval(Duration.ofMillis(1))
+                    .until(() -> threads.stream().allMatch(thread -> thread.getState() == Thread.State.TIMED_WAITING));
+            CountDownLatch running = new CountDownLatch(4);
+            List<Future<Boolean>> tasks = IntStream.range(0, 4)
+                    .mapToObj(i -> pool.submit(() -> {
+                        threads.add(Thread.currentThread());
+                        running.countDown();
+                        return running.await(1, TimeUnit.MINUTES);
+                    }))
+                    .toList();
+            for (Future<Boolean> task : tasks) {
+                assertThat(task.get()).isTrue();
+            }
+        }
+    }
+
+    @Test
     void aStoppedPoolFinishesItsQueueAndRejectsOtherTasks() throws Exception {
         List<Future<?>> accepted = block(6);
         pool.shutdown();
