@@ -1,6 +1,5 @@
 package io.moorage.protocol;
 
-import com.google.common.primitives.Longs;
 import com.sun.management.HotSpotDiagnosticMXBean;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
@@ -25,13 +24,10 @@ public final class HeapTrimmer {
     /** A smaller heap is not worth a pause of a tenth of a second. */
     static final long MIN_TRIMMED_BYTES = 192L << 20;
 
-    /** A smaller heap is tight. `serve` starts with a little more. */
-    static final long TIGHT_BYTES = 90L << 20;
-
     /** A collection of the young generation takes about 2 ms, however small that generation is. */
-    static final int MAX_COLLECTIONS_PER_STEP = 5;
+    static final int MAX_COLLECTIONS_PER_STEP = 8;
 
-    private static final long ROOMY_OLD_GENERATION_BYTES = 128L << 20;
+    private static final int ENLARGEMENTS_PER_PERIOD = 2;
     private static final String MIN_FREE = "MinHeapFreeRatio";
     private static final String MAX_FREE = "MaxHeapFreeRatio";
 
@@ -44,6 +40,7 @@ public final class HeapTrimmer {
     enum Room {
         NONE,
         USUAL,
+        /** The old generation gets twice the size that the whole heap had. */
         AMPLE
     }
 
@@ -57,8 +54,8 @@ public final class HeapTrimmer {
     private Duration cpuBeforePeriod;
     private boolean hasWorked;
     private long collectionsBeforeStep;
-    /** Allows one attempt in each period, except for the first one, in which the process starts. */
-    private boolean mayEnlarge;
+    /** The first period has none, because the start of a process is no load that lasts. */
+    private int enlargementsLeft;
 
     HeapTrimmer(LongSupplier heapBytes, long maxHeapBytes, Supplier<Duration> cpuTime, LongSupplier collections, Consumer<Room> collector) {
         // In a small container, a heap at its maximum leaves no room for a command beside the server.
@@ -71,12 +68,21 @@ public final class HeapTrimmer {
         this.cpuBeforePeriod = cpuTime.get();
     }
 
+    /** Starts a trimmer for a heap that began with room for work. It never enlarges that heap. */
     public static void start() {
+        start(() -> 0);
+    }
+
+    static void startForTightHeap() {
+        start(() -> ManagementFactory.getGarbageCollectorMXBeans().stream().mapToLong(GarbageCollectorMXBean::getCollectionCount).sum());
+    }
+
+    private static void start(LongSupplier collections) {
         HeapTrimmer trimmer = new HeapTrimmer(
                 Runtime.getRuntime()::totalMemory,
                 Runtime.getRuntime().maxMemory(),
                 () -> ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO),
-                () -> ManagementFactory.getGarbageCollectorMXBeans().stream().mapToLong(GarbageCollectorMXBean::getCollectionCount).sum(),
+                collections,
                 HeapTrimmer::collectHeap);
         Future<?> unused = Timers.named("heap-trimmer").scheduleWithFixedDelay(trimmer::step, 1, 1, TimeUnit.SECONDS);
     }
@@ -93,8 +99,9 @@ public final class HeapTrimmer {
         if (room == Room.NONE) {
             setFreePercent(jvm, "0", "5");
         } else {
-            long usedBytes = Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
-            setFreePercent(jvm, Long.toString(Longs.constrainToRange(100 - 100 * usedBytes / ROOMY_OLD_GENERATION_BYTES, 0, 90)), "100");
+            long heapBytes = Runtime.getRuntime().totalMemory();
+            long usedPercent = 100 * (heapBytes - Runtime.getRuntime().freeMemory()) / (2 * heapBytes);
+            setFreePercent(jvm, Long.toString(Math.min(100 - usedPercent, 90)), "100");
         }
         System.gc();
         setFreePercent(jvm, min, max);
@@ -114,13 +121,13 @@ public final class HeapTrimmer {
         }
         long collectionsInStep = collections.getAsLong() - collectionsBeforeStep;
         collectionsBeforeStep += collectionsInStep;
-        if (mayEnlarge && collectionsInStep > MAX_COLLECTIONS_PER_STEP && heapBytes.getAsLong() < TIGHT_BYTES) {
-            mayEnlarge = false;
+        if (enlargementsLeft > 0 && collectionsInStep > MAX_COLLECTIONS_PER_STEP && heapBytes.getAsLong() < minTrimmedBytes) {
+            enlargementsLeft--;
             collect(Room.AMPLE);
         }
         if (++steps == STEPS_PER_PERIOD) {
             steps = 0;
-            mayEnlarge = true;
+            enlargementsLeft = ENLARGEMENTS_PER_PERIOD;
             boolean isIdle = cpuTime.get().minus(cpuBeforePeriod).compareTo(MAX_IDLE_CPU) < 0;
             if (isIdle && hasWorked) {
                 collect(Room.NONE);

@@ -22,7 +22,7 @@ public final class ServerRuntime {
         Runtime runtime = Runtime.getRuntime();
         coreProperties(runtime.availableProcessors(), runtime.maxMemory()).forEach(System.getProperties()::putIfAbsent);
         if (Boolean.getBoolean("moorage.trim-heap")) {
-            HeapTrimmer.start();
+            HeapTrimmer.startForTightHeap();
         }
     }
 

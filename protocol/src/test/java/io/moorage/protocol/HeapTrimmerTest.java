@@ -63,14 +63,14 @@ class HeapTrimmerTest {
     }
 
     @Test
-    void aTightHeapThatIsCollectedOftenIsEnlargedOnceInAPeriodAfterTheStart() {
-        heapBytes = HeapTrimmer.TIGHT_BYTES - 1;
+    void aTightHeapThatIsCollectedOftenIsEnlargedTwiceInAPeriodAfterTheStart() {
+        heapBytes = HeapTrimmer.MIN_TRIMMED_BYTES - 1;
         neededBytes = heapBytes;
         youngCollectionsPerStep = HeapTrimmer.MAX_COLLECTIONS_PER_STEP + 1;
         run(1, Duration.ofSeconds(1));
         assertThat(collections).isZero();
         run(2, Duration.ofSeconds(1));
-        assertThat(collections).isEqualTo(2);
+        assertThat(collections).isEqualTo(4);
         assertThat(room).isEqualTo(HeapTrimmer.Room.AMPLE);
 
         youngCollectionsPerStep--;
@@ -78,7 +78,7 @@ class HeapTrimmerTest {
         youngCollectionsPerStep++;
         heapBytes++;
         run(2, Duration.ofSeconds(1));
-        assertThat(collections).isEqualTo(2);
+        assertThat(collections).isEqualTo(4);
     }
 
     private void run(int periods, Duration cpuPerSecond) {
