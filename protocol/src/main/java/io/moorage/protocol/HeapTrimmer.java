@@ -57,7 +57,12 @@ public final class HeapTrimmer {
     /** The first period has none, because the start of a process is no load that lasts. */
     private int enlargementsLeft;
 
-    HeapTrimmer(LongSupplier heapBytes, long maxHeapBytes, Supplier<Duration> cpuTime, LongSupplier collections, Consumer<Room> collector) {
+    HeapTrimmer(
+            LongSupplier heapBytes,
+            long maxHeapBytes,
+            Supplier<Duration> cpuTime,
+            LongSupplier collections,
+            Consumer<Room> collector) {
         // In a small container, a heap at its maximum leaves no room for a command beside the server.
         this.minTrimmedBytes = Math.min(MIN_TRIMMED_BYTES, maxHeapBytes / 4 * 3);
         this.heapBytes = heapBytes;
@@ -74,7 +79,9 @@ public final class HeapTrimmer {
     }
 
     static void startForTightHeap() {
-        start(() -> ManagementFactory.getGarbageCollectorMXBeans().stream().mapToLong(GarbageCollectorMXBean::getCollectionCount).sum());
+        start(() -> ManagementFactory.getGarbageCollectorMXBeans().stream()
+                .mapToLong(GarbageCollectorMXBean::getCollectionCount)
+                .sum());
     }
 
     private static void start(LongSupplier collections) {
@@ -121,7 +128,9 @@ public final class HeapTrimmer {
         }
         long collectionsInStep = collections.getAsLong() - collectionsBeforeStep;
         collectionsBeforeStep += collectionsInStep;
-        if (enlargementsLeft > 0 && collectionsInStep > MAX_COLLECTIONS_PER_STEP && heapBytes.getAsLong() < minTrimmedBytes) {
+        if (enlargementsLeft > 0
+                && collectionsInStep > MAX_COLLECTIONS_PER_STEP
+                && heapBytes.getAsLong() < minTrimmedBytes) {
             enlargementsLeft--;
             collect(Room.AMPLE);
         }

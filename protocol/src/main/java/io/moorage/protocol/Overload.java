@@ -7,6 +7,7 @@ import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ErrorDetail;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -54,6 +55,17 @@ public final class Overload {
     public static void warn(String consequence, Throwable allocation) {
         if (WARNINGS.tryAcquire()) {
             LOG.warn("{}: {}", consequence, Reasons.of(allocation));
+        }
+    }
+
+    /** Starts a task that its caller will try again later. Returns false if there is no thread for it. */
+    public static boolean tryStart(Executor threads, Runnable task) {
+        try {
+            threads.execute(task);
+            return true;
+        } catch (OutOfMemoryError e) {
+            warn("background work is postponed", e);
+            return false;
         }
     }
 

@@ -159,7 +159,8 @@ public final class StorageNode implements AutoCloseable {
                     housekeeping::problems,
                     clock.millis(),
                     pool("admin", 16, 1024));
-            ServerServiceDefinition extents = new ExtentServiceImpl(raft, space, clock, reads, pool("check", 16, 1024), downloads).definition();
+            ServerServiceDefinition extents =
+                    new ExtentServiceImpl(raft, space, clock, reads, pool("check", 16, 1024), downloads).definition();
             List<ServerInterceptor> authorization = tls == null ? List.of() : List.of(new CallerRoles());
             ServerCallExecutorSupplier executors = GrpcCalls.executors(handlers);
             bulk = new BulkServer(

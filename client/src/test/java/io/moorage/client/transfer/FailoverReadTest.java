@@ -57,7 +57,8 @@ class FailoverReadTest {
             read.start();
 
             assertThatThrownBy(() -> read.transferTo(bytes -> {}))
-                    .isInstanceOfSatisfying(MoorageException.class, e -> assertThat(e.code()).isEqualTo(expected));
+                    .isInstanceOfSatisfying(
+                            MoorageException.class, e -> assertThat(e.code()).isEqualTo(expected));
         } finally {
             node.shutdownNow();
         }

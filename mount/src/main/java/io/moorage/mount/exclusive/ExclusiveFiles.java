@@ -9,6 +9,7 @@ import io.moorage.mount.files.MountedTree.Shown;
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.FileModes;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.v1.CopyCall;
 import io.moorage.protocol.v1.CreateCall;
 import io.moorage.protocol.v1.ExchangeCall;
@@ -281,7 +282,11 @@ public final class ExclusiveFiles implements MountedTree {
                         () -> writes.change(
                                 caller, WriteCall.newBuilder().setFileId(fileId).build(), true, true));
             }
-            sender.awaitRoom(caller);
+            try {
+                sender.awaitRoom(caller);
+            } catch (OutOfMemoryError e) {
+                Overload.warn("a logged write did not wait for room in the log", e);
+            }
         } catch (Errno e) {
             // The bytes are logged. The next call reports why the log does not move.
             LOG.debug("A write did not wait for room in the log: {}", e.reason());

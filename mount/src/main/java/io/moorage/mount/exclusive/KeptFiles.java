@@ -4,6 +4,7 @@ import com.google.common.collect.Maps;
 import io.moorage.mount.files.Caller;
 import io.moorage.mount.files.MountContext;
 import io.moorage.mount.linux.Errno;
+import io.moorage.protocol.Overload;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -121,8 +122,7 @@ final class KeptFiles {
                             .keySet())
                     .forEach(this::endRetry);
             if (openFiles.nextToRelease() != 0 && mayRelease() && !isReleasing) {
-                mount.budget().threads().execute(this::releaseClosedFiles);
-                isReleasing = true;
+                isReleasing = Overload.tryStart(mount.budget().threads(), this::releaseClosedFiles);
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.moorage.mount.files;
 
 import io.moorage.mount.linux.Errno;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.v1.DescribeCall;
 import io.moorage.protocol.v1.Invalidation;
 import io.moorage.protocol.v1.Invalidations;
@@ -46,8 +47,7 @@ final class FeedFollower {
     /** Starts the next poll. The feed also reports this mount's own changes: without the wait for a tick, each would cost a further call. */
     synchronized void tick() {
         if (!polling && mount.clock().nanos() >= pausedUntil) {
-            mount.budget().threads().execute(this::follow);
-            polling = true;
+            polling = Overload.tryStart(mount.budget().threads(), this::follow);
         }
     }
 

@@ -7,6 +7,7 @@ import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.RemoteErrors;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.FileModes;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.v1.CopyCall;
 import io.moorage.protocol.v1.CreateCall;
 import io.moorage.protocol.v1.ExchangeCall;
@@ -340,12 +341,21 @@ public final class VolumeFiles implements MountedTree {
             if (dropsPrivileges) {
                 changes.dropPrivileges(caller, handle.inode);
             }
-            writeBack.awaitRoom(caller, handle.inode.id());
+            awaitRoomAfterWrite(caller, handle);
         } catch (Errno e) {
             if (e.number() != Errno.EINTR) {
                 throw e;
             }
             handle.impatient = true;
+        }
+    }
+
+    /** The bytes are spooled, so the write must not fail for lack of a thread. */
+    private void awaitRoomAfterWrite(Caller caller, HandleTable.Handle handle) {
+        try {
+            writeBack.awaitRoom(caller, handle.inode.id());
+        } catch (OutOfMemoryError e) {
+            Overload.warn("a write did not wait for room in the spool", e);
         }
     }
 

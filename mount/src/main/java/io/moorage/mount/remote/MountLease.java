@@ -4,6 +4,7 @@ import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.ChangeIds.ChangeId;
 import io.moorage.mount.state.MountCounters;
 import io.moorage.mount.state.MountCounters.Value;
+import io.moorage.protocol.Overload;
 import io.moorage.protocol.v1.CloseSessionCall;
 import io.moorage.protocol.v1.DescribeCall;
 import io.moorage.protocol.v1.LogProgress;
@@ -251,9 +252,10 @@ public final class MountLease {
         }
         // A new attempt gets a new connection, perhaps to another server.
         Waiter attempt = background.atMost(RENEWAL_INTERVAL);
-        threads.execute(() -> renew(attempt, session));
-        renewing = true;
-        renewedAt = nanos();
+        if (Overload.tryStart(threads, () -> renew(attempt, session))) {
+            renewing = true;
+            renewedAt = nanos();
+        }
     }
 
     private void renew(Waiter waiter, long session) {

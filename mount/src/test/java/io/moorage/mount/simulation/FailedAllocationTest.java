@@ -4,7 +4,6 @@ import static io.moorage.mount.simulation.KernelModel.O_APPEND;
 import static io.moorage.mount.simulation.KernelModel.O_CREAT;
 import static io.moorage.mount.simulation.KernelModel.O_WRONLY;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import io.moorage.protocol.StoreFormat;
@@ -87,8 +86,7 @@ class FailedAllocationTest {
         machine.lacksThreads = true;
         world.advance(TimeUnit.SECONDS.toNanos(seconds));
         for (int i = 0; i < 3; i++) {
-            // The daemon logs the failure of a tick.
-            var unused = catchThrowable(machine::tickMount);
+            machine.tickMount();
         }
         machine.lacksThreads = false;
     }

@@ -83,7 +83,12 @@ public final class ExtentServiceImpl extends ExtentServiceGrpc.ExtentServiceImpl
      * @param checkExecutor runs checks of references, which may take hours
      */
     public ExtentServiceImpl(
-            RaftHost raft, DiskSpace space, InstantSource clock, Executor executor, Executor checkExecutor, DownloadPool downloads) {
+            RaftHost raft,
+            DiskSpace space,
+            InstantSource clock,
+            Executor executor,
+            Executor checkExecutor,
+            DownloadPool downloads) {
         this.downloads = downloads;
         this.raft = raft;
         this.space = space;
