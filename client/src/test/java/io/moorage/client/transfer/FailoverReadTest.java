@@ -20,6 +20,7 @@ import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReadExtentsRequest;
 import io.moorage.protocol.v1.ReadExtentsResponse;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -33,7 +34,7 @@ class FailoverReadTest {
     }
 
     private static void assertFailure(Throwable ofNode, ErrorCode expected) throws IOException {
-        Server node = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+        Server node = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .addService(new ExtentServiceGrpc.ExtentServiceImplBase() {
                     @Override
                     public void read(ReadExtentsRequest request, StreamObserver<ReadExtentsResponse> observer) {

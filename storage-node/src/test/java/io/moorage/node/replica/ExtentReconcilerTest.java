@@ -37,6 +37,7 @@ import io.moorage.protocol.v1.RaiseFormat;
 import io.moorage.protocol.v1.ReadExtentsRequest;
 import io.moorage.protocol.v1.ReadExtentsResponse;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -220,7 +221,7 @@ class ExtentReconcilerTest {
     @Test
     void anOverloadedPeerIsNoEvidenceOfALoss() throws IOException {
         AtomicReference<ErrorCode> answer = new AtomicReference<>(ErrorCode.ERROR_CODE_EXTENT_MISSING);
-        Server peer = NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+        Server peer = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                 .addService(new ExtentServiceGrpc.ExtentServiceImplBase() {
                     @Override
                     public void read(ReadExtentsRequest request, StreamObserver<ReadExtentsResponse> call) {
