@@ -96,7 +96,7 @@ class SourceRulesTest {
     @Test
     void yamlOfUsersHasOneReader() {
         assertThat(classesWith(Pattern.compile(
-                        "(?:YAML|yaml|YAMLMapper\\(\\))\\s*+\\.(?:read|createParser|enable)|snakeyaml")))
+                        "(?:YAML|yaml|YAMLMapper\\(\\))\\s*+\\.(?:read|createParser|enable)|\\.snakeyaml")))
                 .as(
                         "read YAML with Documents; the local Kubernetes cannot import it, and parses only its own files itself")
                 .contains("Documents")

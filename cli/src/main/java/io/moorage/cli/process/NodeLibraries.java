@@ -2,6 +2,7 @@ package io.moorage.cli.process;
 
 import com.google.common.base.Splitter;
 import com.google.common.io.Resources;
+import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.node.StorageNodeMain;
 import io.moorage.node.kv.RocksLibrary;
 import io.moorage.protocol.Reasons;
@@ -10,7 +11,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -50,7 +53,8 @@ final class NodeLibraries {
     /** Returns the options with which all nodes map one copy of RocksDB's library. Without them, each unpacks its own. */
     static List<String> shareRocksDb(Path directory) {
         try {
-            RocksLibrary.unpack(directory);
+            PrivateFiles.createDirectory(directory);
+            Files.setPosixFilePermissions(RocksLibrary.unpack(directory), PosixFilePermissions.fromString("rw-------"));
             return List.of("-Djava.library.path=" + directory);
         } catch (IOException e) {
             LoggerFactory.getLogger(NodeLibraries.class)

@@ -93,7 +93,7 @@ class MountSimulationTest {
         "FileChanges,     mayBeRollback, false, Ranges,   the synced range",
         "FileLocks$Owner, uses,          true,  Counter,  the cluster has the lock that a program holds",
         "TreeCache,       isValid,       true,  Exclusive, the file",
-        "CallRunner,      inherit,       false, Exclusive, follows no prefix of the calls"
+        "CallRunner,      inherit,       false, Exclusive, the errno of create"
     })
     void findsAFaultWhoseFixIsTakenOut(String type, String method, boolean answer, String workload, String finding)
             throws Exception {

@@ -19,8 +19,11 @@ public final class RocksLibrary {
 
     private RocksLibrary() {}
 
-    /** Puts the library into a directory for {@code java.library.path}, unless it is there. Processes that have mapped another keep that. */
-    public static void unpack(Path directory) throws IOException {
+    /**
+     * Puts the library into a directory for {@code java.library.path}, unless it is there, and returns its file. Processes that have mapped
+     * another copy keep that.
+     */
+    public static Path unpack(Path directory) throws IOException {
         String name = Environment.getJniLibraryFileName("rocksdb");
         Path file = Files.createDirectories(directory).resolve(name);
         URL packed = NativeLibraryLoader.class.getClassLoader().getResource(name);
@@ -36,6 +39,7 @@ public final class RocksLibrary {
                 Files.deleteIfExists(next);
             }
         }
+        return file;
     }
 
     /** Unpacks the library into a directory, where the next start replaces it. To be called before RocksDB is used. */
