@@ -2,14 +2,16 @@
 """Checks that each program lives within its memory under 400 clients, however many cores the machine seems to have.
 
 The clients write and read over REST and S3, or through a mount, while the mover makes a backup. Over HTTP, most of them first stall
-in a long download. Overload may be answered with 503. The check fails for any other error, wrong bytes, an OutOfMemoryError in a
-log, a process that ends, more anonymous memory than the limit of the program's container, or copies that are not whole soon
-afterwards. Needs Linux, Python 3.10, and FUSE for the mount.
+in a long download. Then all of them send short requests that need much memory: transactions, reads of long values, and S3 copies.
+Overload may be answered with 503. The check fails for any other error, wrong bytes, an OutOfMemoryError in a log, a process that
+ends, more anonymous memory than the limit of the program's container, or copies that are not whole soon afterwards.
+Needs Linux, Python 3.10, and FUSE for the mount.
 """
 
 import argparse
 import contextlib
 import http.client
+import json
 import os
 import re
 import sys
@@ -18,7 +20,7 @@ import threading
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -81,6 +83,32 @@ class Outcome:
             self.answers[answer] += 1
 
 
+class Connection(contextlib.AbstractContextManager["Connection"]):
+    def __init__(self, port: int, outcome: Outcome) -> None:
+        self._http = http.client.HTTPConnection(HOST, port, timeout=REQUEST_SECONDS)
+        self._outcome = outcome
+
+    def __exit__(self, *_: object) -> None:
+        self._http.close()
+
+    def send(self, request: Request, body: memoryview | bytes | None = None, stall_seconds: float = 0) -> bytes | None:
+        """Returns None if the server is overloaded."""
+        # It may answer, and close the connection, before it has read the body.
+        with contextlib.suppress(BrokenPipeError, ConnectionResetError):
+            self._http.request(request.method, request.target, body, request.headers)
+        response = self._http.getresponse()
+        time.sleep(stall_seconds)
+        answer = response.read()
+        self._outcome.count(f"{request.method} {response.status}")
+        if response.status == 503 and response.getheader("Retry-After"):
+            self._http.close()
+            time.sleep(1)
+            return None
+        if response.status // 100 != 2:
+            raise OSError(f"{request.method} was answered with {response.status}")
+        return answer
+
+
 def content(client: int, version: int) -> memoryview:
     start = (client * 1009 + version) % MIB
     return CONTENT[start : start + SIZES[client % len(SIZES)]]
@@ -94,35 +122,36 @@ def use_http(store: ObjectsAndKeys, client: int, is_over: Callable[[], bool], ou
         return store.put(Api.OBJECTS, key, 0) if method == "PUT" else store.get(Api.OBJECTS, key)
 
     put, get = request("PUT", f"load/{client}"), request("GET", f"load/{client}")
-    connection = http.client.HTTPConnection(HOST, put.port, timeout=REQUEST_SECONDS)
-
-    def send(request: Request, body: memoryview | None, stall_seconds: float = 0) -> bytes | None:
-        """Returns None if the server is overloaded."""
-        # It may answer, and close the connection, before it has read the body.
-        with contextlib.suppress(BrokenPipeError, ConnectionResetError):
-            connection.request(request.method, request.target, body, request.headers)
-        response = connection.getresponse()
-        time.sleep(stall_seconds)
-        answer = response.read()
-        outcome.count(f"{request.method} {response.status}")
-        if response.status == 503 and response.getheader("Retry-After"):
-            connection.close()
-            time.sleep(1)
-            return None
-        if response.status // 100 != 2:
-            raise OSError(f"{request.method} was answered with {response.status}")
-        return answer
-
     version = 0
-    with contextlib.closing(connection):
+    with Connection(put.port, outcome) as connection:
         if client % len(SIZES):
-            send(request("GET", f"long/{client % LONG_FILES}"), None, STALL_SECONDS)
+            connection.send(request("GET", f"long/{client % LONG_FILES}"), None, STALL_SECONDS)
         while not is_over():
             version += 1
-            if send(put, content(client, version)) is not None:
-                for answer in (send(get, None), send(get, None)):
+            if connection.send(put, content(client, version)) is not None:
+                for answer in (connection.send(get), connection.send(get)):
                     if answer is not None and answer != content(client, version).tobytes():
                         raise OSError("GET has returned other bytes")
+
+
+def costly_requests(store: ObjectsAndKeys) -> list[Callable[[int], Request]]:
+    """Stores what the requests read. Each function returns the request of a client."""
+    keys = [f"values/{number}" for number in range(3)]
+    for key in keys:
+        store.put(Api.KEYS, key, MIB).send()
+    headers = {**store.get(Api.KEYS, "").headers, "Content-Type": "application/json"}
+    reads = json.dumps({"then": [{"kind": "get", "key": key} for key in keys]})
+    return [
+        lambda _: Request(store.port, "POST", f"/kv/{BUCKET}?op=txn", headers, reads),
+        lambda _: Request(store.port, "GET", f"/kv/{BUCKET}?prefix=values/", headers),
+        lambda client: store.encrypted_copy(f"long/{client % LONG_FILES}", f"copies/{client}"),
+    ]
+
+
+def repeat(request: Request, end: float, outcome: Outcome) -> None:
+    with Connection(request.port, outcome) as connection:
+        while time.monotonic() < end:
+            connection.send(request, request.body.encode() or None, 1)
 
 
 def use_mount(mount: Path, client: int, is_over: Callable[[], bool], outcome: Outcome) -> None:
@@ -191,11 +220,16 @@ def load(store: ObjectsAndKeys, setup: Setup, options: argparse.Namespace, outco
             time.sleep(options.seconds / 2)
             store.run(program, "backup", "create", "work" if mount else BUCKET, f"--to=file://{store.directory}/backup")
 
-        tasks = [threads.submit(back_up), *(threads.submit(use, client) for client in range(options.clients))]
-        while not all(task.done() for task in tasks):
-            watch(store.pids, outcome)
-            time.sleep(0.2)
-        outcome.faults.update(repr(task.exception())[:300] for task in tasks if task.exception())
+        def finish(tasks: list[Future[None]]) -> None:
+            while not all(task.done() for task in tasks):
+                watch(store.pids, outcome)
+                time.sleep(0.2)
+            outcome.faults.update(repr(task.exception())[:300] for task in tasks if task.exception())
+
+        finish([threads.submit(back_up), *(threads.submit(use, client) for client in range(options.clients))])
+        for request in [] if mount else costly_requests(store):
+            until = time.monotonic() + options.seconds / 6
+            finish([threads.submit(repeat, request(client), until, outcome) for client in range(options.clients)])
 
 
 def await_whole_copies(store: ObjectsAndKeys, program: str, volume: str) -> None:

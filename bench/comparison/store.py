@@ -13,6 +13,7 @@ import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from pathlib import Path
+from urllib.parse import quote
 from typing import TypeVar
 
 from . import BenchError
@@ -227,6 +228,11 @@ class S3Store(Store):
 
     def get(self, api: Api, key: str) -> Request:
         return self._signer.request("GET", f"/{BUCKET}/{key}")
+
+    def encrypted_copy(self, source: str, key: str) -> Request:
+        """A server cannot share the bytes of a plain source with such a copy."""
+        options = f"x-amz-copy-source={quote(f'{BUCKET}/{source}', safe='')}&x-amz-server-side-encryption=AES256"
+        return self._signer.request("PUT", f"/{BUCKET}/{key}", options)
 
     def listing(self, prefix: str) -> Request:
         return self._signer.request("GET", f"/{BUCKET}", f"list-type=2&max-keys={MAX_SMALL_SET}&prefix={prefix}%2F")

@@ -45,12 +45,9 @@ final class EncryptingCopy {
                             .clearFileId()
                             .clearLinks()
                             .build());
-            EntryChange change = store.put(
-                    options,
-                    new RangeInputStream(reader, 0, source.getSize()),
-                    source.getSize(),
-                    call.withAsOfVersion(0));
-            return Optional.of(asCopy(change));
+            try (CopiedRange body = new CopiedRange(reader, 0, source.getSize(), call)) {
+                return Optional.of(asCopy(store.put(options, body, source.getSize(), call.withAsOfVersion(0))));
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -86,14 +86,9 @@ public final class FileCompaction {
                         extent.toBuilder().clearForm().clearGroupId().clearOwnerId()));
         FilePart part = new FilePart(
                 entry.getContentType(), run.mayChunk() ? run.offset() : FilePart.APPENDED, keyName, Cutting.WHOLE);
-        try (EntryReader reader = readers.apply(fragments)) {
-            writer.write(
-                    volume,
-                    part,
-                    new RangeInputStream(reader, 0, entry.getSize()),
-                    entry.getSize(),
-                    OPTIONS,
-                    content -> submit(command.setContent(content)));
+        try (EntryReader reader = readers.apply(fragments);
+                CopiedRange body = new CopiedRange(reader, 0, entry.getSize(), OPTIONS)) {
+            writer.write(volume, part, body, entry.getSize(), OPTIONS, content -> submit(command.setContent(content)));
         } catch (MoorageException e) {
             if (e.code() != ErrorCode.ERROR_CODE_NOT_FOUND) {
                 throw e;

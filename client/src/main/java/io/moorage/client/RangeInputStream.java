@@ -13,19 +13,38 @@ public final class RangeInputStream extends InputStream {
 
     private final EntryReader reader;
     private final long end;
+    private final int windowBytes;
     private long next;
-    private byte[] window = new byte[0];
+    private Window window = new Window(0);
     private int position;
+    /** Changes only after a whole window has arrived, so that no read returns the bytes of a failed transfer. */
+    private int limit;
+
+    /** Lends its array, which {@link #toByteArray} would copy. */
+    private static final class Window extends ByteArrayOutputStream {
+        Window(int capacity) {
+            super(capacity);
+        }
+
+        byte[] bytes() {
+            return buf;
+        }
+    }
 
     public RangeInputStream(EntryReader reader, long offset, long length) {
+        this(reader, offset, length, WINDOW_BYTES);
+    }
+
+    RangeInputStream(EntryReader reader, long offset, long length, int windowBytes) {
         this.reader = reader;
+        this.windowBytes = windowBytes;
         this.next = offset;
         this.end = offset + length;
     }
 
     @Override
     public int read() throws IOException {
-        return position < window.length || fill() ? window[position++] & 0xff : -1;
+        return position < limit || fill() ? window.bytes()[position++] & 0xff : -1;
     }
 
     @Override
@@ -33,11 +52,11 @@ public final class RangeInputStream extends InputStream {
         if (length == 0) {
             return 0;
         }
-        if (position == window.length && !fill()) {
+        if (position == limit && !fill()) {
             return -1;
         }
-        int n = Math.min(length, window.length - position);
-        System.arraycopy(window, position, bytes, offset, n);
+        int n = Math.min(length, limit - position);
+        System.arraycopy(window.bytes(), position, bytes, offset, n);
         position += n;
         return n;
     }
@@ -46,10 +65,13 @@ public final class RangeInputStream extends InputStream {
         if (next == end) {
             return false;
         }
-        int size = (int) Math.min(WINDOW_BYTES, end - next);
-        ByteArrayOutputStream out = new ByteArrayOutputStream(size);
-        reader.transferTo(next, size, out);
-        window = out.toByteArray();
+        int size = (int) Math.min(windowBytes, end - next);
+        if (window.bytes().length < size) {
+            window = new Window(size);
+        }
+        window.reset();
+        reader.transferTo(next, size, window);
+        limit = window.size();
         position = 0;
         next += size;
         return true;

@@ -15,6 +15,7 @@ public record ProcessSize(int machineCores, long heapBytes, long bufferBytes) {
     private static final long HEAP_BYTES_PER_CORE = 48 * MIB;
 
     private static final int MIN_CORES = 2;
+    private static final long LONGEST_BODY_BYTES = 8 * MIB;
 
     /** Returns the size of this process. Loads Netty, so a server must have called {@link ServerRuntime#configure}. */
     public static ProcessSize current() {
@@ -25,6 +26,12 @@ public record ProcessSize(int machineCores, long heapBytes, long bufferBytes) {
     /** Returns for how many cores a heap has memory, whatever the machine has. */
     public static int coresFor(long heapBytes) {
         return (int) Longs.constrainToRange(heapBytes / HEAP_BYTES_PER_CORE, MIN_CORES, Short.MAX_VALUE);
+    }
+
+    /** Returns how much of a heap one kind of data may take that requests hold whole, such as their bodies or the buffers of copies. */
+    public static int heldBytes(long heapBytes) {
+        return (int)
+                (Longs.constrainToRange(Math.round(heapBytes / 6.0 / LONGEST_BODY_BYTES), 2, 128) * LONGEST_BODY_BYTES);
     }
 
     /** Returns the number of cores by which to size pools of threads. */

@@ -39,6 +39,10 @@ public final class HttpExchange {
     private static final List<String> STATE_PARAMETERS = List.of("snapshot", "at", "asOf");
     /** The answer to a write is not paced up to this size, like headers. */
     private static final int FREE_ANSWER_BYTES = 1024;
+    /** The limit of running requests bounds the memory of answers up to this size. */
+    private static final int UNRESERVED_ANSWER_BYTES = 64 << 10;
+    /** A longer answer counts as this much, so that it fits into the smallest limit. */
+    private static final int MAX_RESERVED_ANSWER_BYTES = 4 << 20;
 
     private static final int MAX_JSON_BYTES = 64 * 1024;
 
@@ -54,6 +58,9 @@ public final class HttpExchange {
 
     /** The client for which the request occupies a slot; null until the sender is known. */
     private String slotOwner;
+
+    /** Null unless the handler has answered with JSON that is too long to keep. */
+    private JsonAnswer longAnswer;
 
     /** Null until it is needed. */
     private ClientConnection client;
@@ -259,15 +266,24 @@ public final class HttpExchange {
      */
     void paceResult() throws IOException {
         InputStream result = context.resultInputStream();
-        int length = result == null ? 0 : result.available();
+        long length = longAnswer != null ? longAnswer.length() : result == null ? 0 : result.available();
         if (length <= (isGet() ? 0 : FREE_ANSWER_BYTES)) {
             return;
         }
+        // The answer to a write cannot be refused here, because the write has taken effect.
+        if (isGet() && slotOwner != null && !reserveAnswer(length)) {
+            throw pipeline.buffersFull();
+        }
         if (allowance.beginResponse(length, isGet()) && length <= Listener.BUFFER_BYTES) {
-            allowance.moved(length);
+            allowance.moved((int) length);
         } else {
-            context.res().setContentLength(length);
-            result.transferTo(allowance.pace(context.res().getOutputStream()));
+            context.res().setContentLengthLong(length);
+            OutputStream out = allowance.pace(context.res().getOutputStream());
+            if (longAnswer == null) {
+                result.transferTo(out);
+            } else {
+                longAnswer.writeTo(out);
+            }
         }
     }
 
@@ -304,9 +320,8 @@ public final class HttpExchange {
     }
 
     /**
-     * Reads a body that a handler needs as a whole. The bodies of all running requests together take at most 64 MiB, as a
-     * {@link io.moorage.protocol.SharedLimit}. Only
-     * bytes that have arrived count, so that slow senders cannot occupy the memory.
+     * Reads a body that a handler needs as a whole. The bodies and long answers of all running requests together take at most a sixth of the
+     * heap, as a {@link io.moorage.protocol.SharedLimit}. Only bytes that have arrived count, so that slow senders cannot occupy the memory.
      *
      * @param body this request's, perhaps decoded
      * @return more than {@code maxBytes} bytes if the body is longer
@@ -314,6 +329,23 @@ public final class HttpExchange {
      */
     public byte[] readWhole(InputStream body, int maxBytes) throws IOException {
         return new BufferedBodyStream(body).readNBytes(maxBytes + 1);
+    }
+
+    /** Takes memory for an answer, which may use that of the body. Returns false if too much is in use. */
+    public boolean reserveAnswer(long bytes) {
+        return reserve(Math.min(bytes - UNRESERVED_ANSWER_BYTES, MAX_RESERVED_ANSWER_BYTES));
+    }
+
+    private boolean reserve(long bytesInAll) {
+        int more = (int) ((bytesInAll + 1023) / 1024) - bufferedKib;
+        if (more > 0) {
+            bufferOwner = bufferOwner == null ? authorizer.principal().name() : bufferOwner;
+            if (!pipeline.reserveBuffer(bufferOwner, more)) {
+                return false;
+            }
+            bufferedKib += more;
+        }
+        return true;
     }
 
     /** Returns the memory that this request has taken to the pipeline. */
@@ -545,7 +577,8 @@ public final class HttpExchange {
     public void json(int status, Record value) throws IOException {
         context.status(status);
         context.contentType("application/json");
-        context.result(JSON.writeValueAsBytes(value));
+        JsonAnswer answer = new JsonAnswer(JSON, value);
+        answer.kept().ifPresentOrElse(context::result, () -> longAnswer = answer);
     }
 
     /** A body that is read into memory. It reserves that memory in the pipeline as its bytes arrive. */
@@ -560,11 +593,8 @@ public final class HttpExchange {
         public int read(byte[] target, int offset, int length) throws IOException {
             int n = in.read(target, offset, length);
             bytes += Math.max(0, n);
-            int more = (int) ((bytes + 1023) / 1024) - bufferedKib;
-            if (more > 0) {
-                bufferOwner = bufferOwner == null ? authorizer.principal().name() : bufferOwner;
-                pipeline.reserveBuffer(bufferOwner, more);
-                bufferedKib += more;
+            if (!reserve(bytes)) {
+                throw pipeline.buffersFull();
             }
             return n;
         }

@@ -16,6 +16,7 @@ import io.moorage.api.limits.RequestSlots;
 import io.moorage.api.limits.TrafficMeter;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.Overload;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.v1.ErrorCode;
@@ -59,7 +60,6 @@ public final class RequestPipeline {
     private static final Logger LOG = LoggerFactory.getLogger(RequestPipeline.class);
     private static final Logger ACCESS = LoggerFactory.getLogger("access");
     private static final String HANDLED = "answered";
-    private static final int MAX_BUFFERED_KIB = 64 * 1024;
     private static final Set<String> SAFE_METHODS = Set.of("GET", "HEAD", "OPTIONS");
 
     /** The status in logs and metrics of a download whose client closed the connection. It is never sent; nginx logs the same. */
@@ -140,7 +140,8 @@ public final class RequestPipeline {
     private final RequestSlots slots;
     private final RateLimiter limiter;
     /** Memory for request bodies that handlers hold as a whole; see {@link HttpExchange#readWhole}. */
-    private final SharedLimit bufferKib = new SharedLimit(MAX_BUFFERED_KIB);
+    private final SharedLimit bufferKib =
+            new SharedLimit(ProcessSize.heldBytes(Runtime.getRuntime().maxMemory()) / 1024);
 
     final int minBytesPerSecond;
     final ClientAddresses clients;
@@ -301,11 +302,13 @@ public final class RequestPipeline {
         return frontEnd.error(FrontEnd.Failure.OVERLOADED).header("Retry-After", "1");
     }
 
-    /** Takes memory for a body, until the request ends. @throws HttpError 503 if too much is in use */
-    void reserveBuffer(String client, int kib) {
-        if (!bufferKib.tryAcquire(client, kib)) {
-            throw frontEnd.error(FrontEnd.Failure.BUFFERS_FULL).header("Retry-After", "1");
-        }
+    /** Takes memory for a body or an answer, until the request ends. Returns false if too much is in use. */
+    boolean reserveBuffer(String client, int kib) {
+        return bufferKib.tryAcquire(client, kib);
+    }
+
+    HttpError buffersFull() {
+        return frontEnd.error(FrontEnd.Failure.BUFFERS_FULL).header("Retry-After", "1");
     }
 
     void releaseBuffer(String client, int kib) {

@@ -9,6 +9,7 @@ import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.kv.AnswerLostException;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.KvOperations;
 import io.moorage.client.kv.LeaseRenewer;
@@ -183,6 +184,9 @@ final class AuthorizedKv implements Kv {
         int written = account((hasSucceeded ? transact.getSuccessList() : transact.getOtherwiseList()).stream());
         if (!hasSucceeded && written == 0) {
             exchange.audit().setConditionFailed();
+        }
+        if (!exchange.reserveAnswer(result.getSerializedSize())) {
+            throw AnswerLostException.of(transact, result);
         }
         return result;
     }

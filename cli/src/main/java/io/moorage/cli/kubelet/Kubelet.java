@@ -322,12 +322,15 @@ public final class Kubelet implements PodRunner {
         files.write(process.name(), next);
         files.clearStartRequest(process.name());
         ClassArchive archive = program == PodProgram.STORAGE_NODE ? ClassArchive.NODE : ClassArchive.CONTROL_PLANE;
+        // The start empties the file with the output.
+        String lastOutput = logEnd(process);
         process.start(JavaCommand.ofPod(program.mainClass(), archive, process, file, present.heapMiB()));
         terminating.remove(process.name());
         hasStartingPods = true;
         LOG.info("Pod {} started (start {} of this pod)", KubernetesObjects.name(pod), next.starts());
         if (next.starts() > 1) {
-            api.event(pod, "Warning", "BackOff", "restarted because the process ended: " + logEnd(process));
+            LOG.warn("The last process of pod {} had ended: {}", KubernetesObjects.name(pod), lastOutput);
+            api.event(pod, "Warning", "BackOff", "restarted because the process ended: " + lastOutput);
         }
         api.event(
                 pod,

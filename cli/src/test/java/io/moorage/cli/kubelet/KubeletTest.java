@@ -209,9 +209,12 @@ class KubeletTest {
         assertThat(data).isNotEmptyDirectory();
 
         long first = pid();
+        Files.writeString(process().outputFile(), "Terminating due to java.lang.OutOfMemoryError\n");
         process().signal("KILL");
         patiently().until(() -> pid() > 0 && pid() != first);
         awaitReady(1);
+        assertThat(client.v1().events().list().getItems())
+                .anyMatch(event -> event.getMessage().matches("restarted because .*OutOfMemoryError"));
 
         long second = pid();
         down();

@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * A repeated transaction has run once, but the group no longer has the values that it returned. {@link #mayHaveTakenEffect} tells whether
- * the branch that ran has writes; they have taken effect then.
+ * A transaction has run once, but the values that it returned are gone: it was repeated too late, or a server had no memory for them.
+ * {@link #mayHaveTakenEffect} tells whether the branch that ran has writes; they have taken effect then.
  */
 @NullMarked
 public final class AnswerLostException extends MoorageException {
@@ -36,13 +36,15 @@ public final class AnswerLostException extends MoorageException {
     /** Throws if a result lacks values that the first answer had. */
     static void check(Transact transact, Result result) {
         if (isAbridged(result)) {
-            throw new AnswerLostException(
-                    result,
-                    writes(
-                            result.getTransact().getSucceeded()
-                                    ? transact.getSuccessList()
-                                    : transact.getOtherwiseList()));
+            throw of(transact, result);
         }
+    }
+
+    /** Returns the failure of a transaction whose result cannot be passed on. */
+    public static AnswerLostException of(Transact transact, Result result) {
+        return new AnswerLostException(
+                result,
+                writes(result.getTransact().getSucceeded() ? transact.getSuccessList() : transact.getOtherwiseList()));
     }
 
     /** A node that has restarted, or is of an earlier release, does not say what it has left out. So every gap counts. */

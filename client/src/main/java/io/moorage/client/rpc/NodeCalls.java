@@ -4,6 +4,7 @@ import io.grpc.Channel;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.WaitingAnswers;
 import io.moorage.protocol.bulk.BulkChannel;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AnswerBatch;
@@ -62,6 +63,7 @@ final class NodeCalls implements AutoCloseable {
 
     private final NodeChannels channels;
     private final Map<String, Stream> streams = new ConcurrentHashMap<>();
+    private final WaitingAnswers waiting = new WaitingAnswers();
     /** Has one thread per stream that is sending. */
     private final ExecutorService sender = newSender();
 
@@ -140,6 +142,9 @@ final class NodeCalls implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw abandon(sent, "interrupted while waiting for " + address);
+        } finally {
+            // The answer to an abandoned call may be arriving right now.
+            CompletableFuture<Void> unused = sent.answer().thenAccept(waiting::remove);
         }
     }
 
@@ -391,7 +396,7 @@ final class NodeCalls implements AutoCloseable {
             for (int i = 0; i < futures.size(); i++) {
                 // Null: the caller stopped waiting.
                 if (futures.get(i) != null) {
-                    futures.get(i).complete(batch.getAnswers(i));
+                    futures.get(i).complete(waiting.add(batch.getAnswers(i)));
                 }
             }
             endIfReplaced();

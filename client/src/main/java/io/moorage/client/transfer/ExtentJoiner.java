@@ -1,9 +1,9 @@
 package io.moorage.client.transfer;
 
 import io.moorage.client.CallOptions;
+import io.moorage.client.CopiedRange;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
-import io.moorage.client.RangeInputStream;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.transfer.ContentWriter.FilePart;
 import io.moorage.protocol.DaemonThreads;
@@ -121,14 +121,15 @@ public final class ExtentJoiner implements AutoCloseable {
         long position = length(entry.getExtentsList().subList(0, run.first()));
         FilePart part =
                 new FilePart(entry.getContentType(), position, EntryEncryption.keyName(entry.getAttributesList()));
-        writer.write(
-                volume, part, new RangeInputStream(reader, position, length), length, CallOptions.DEFAULT, content -> {
-                    commit.accept(JoinExtents.newBuilder()
-                            .setKey(entry.getKey())
-                            .addAllExtents(former)
-                            .setJoined(content.getStored()));
-                    return null;
-                });
+        try (CopiedRange body = new CopiedRange(reader, position, length, CallOptions.DEFAULT)) {
+            writer.write(volume, part, body, length, CallOptions.DEFAULT, content -> {
+                commit.accept(JoinExtents.newBuilder()
+                        .setKey(entry.getKey())
+                        .addAllExtents(former)
+                        .setJoined(content.getStored()));
+                return null;
+            });
+        }
     }
 
     /** Returns the next extents to join. */

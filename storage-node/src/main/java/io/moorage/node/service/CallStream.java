@@ -2,6 +2,7 @@ package io.moorage.node.service;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.moorage.protocol.WaitingAnswers;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AnswerBatch;
 import io.moorage.protocol.v1.Call;
@@ -33,6 +34,7 @@ final class CallStream implements StreamObserver<CallBatch> {
     private final Executor executor;
     private final ServerCallStreamObserver<AnswerBatch> out;
     private final ArrayDeque<Answer> ready = new ArrayDeque<>();
+    private final WaitingAnswers waiting = new WaitingAnswers();
     private long readyBytes;
     private int unanswered;
     /** The next batch of calls was requested and has not arrived. */
@@ -83,7 +85,7 @@ final class CallStream implements StreamObserver<CallBatch> {
     }
 
     private void answered(long id, Answer.Builder answer) {
-        Answer complete = answer.setId(id).build();
+        Answer complete = waiting.add(answer.setId(id).build());
         synchronized (this) {
             ready.add(complete);
             readyBytes += complete.getSerializedSize();
@@ -150,6 +152,7 @@ final class CallStream implements StreamObserver<CallBatch> {
         int bytes = 0;
         while (!ready.isEmpty() && (bytes == 0 || bytes + ready.peek().getSerializedSize() <= MAX_MESSAGE_BYTES)) {
             Answer answer = ready.poll();
+            waiting.remove(answer);
             bytes += answer.getSerializedSize();
             batch.addAnswers(answer);
         }

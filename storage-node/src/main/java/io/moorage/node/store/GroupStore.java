@@ -23,7 +23,6 @@ import io.moorage.protocol.v1.Result;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -286,7 +285,7 @@ public final class GroupStore implements AutoCloseable {
         Position next = new Position(term, index, timeMs, leaseMs, 0, position.indexOffset());
         ApplyContext context = new ApplyContext(transaction, volumes, leases, sessions, next, format, pageFanOut);
         try {
-            List<Result> results = new ArrayList<>(batch.getCommandsCount());
+            EntryResults results = new EntryResults(Runtime.getRuntime().maxMemory());
             String divergence = null;
             for (int i = 0; i < batch.getCommandsCount(); i++) {
                 Command command = batch.getCommands(i);
@@ -313,7 +312,7 @@ public final class GroupStore implements AutoCloseable {
             context.emigration.writeJournals();
             volumes.writeDirty(transaction);
             volumes.unloadSealed(leases);
-            commit(context.position(), transaction, results);
+            commit(context.position(), transaction, results.all());
             nextLeaseEndMs = leases.first() == null ? NO_LEASES : leases.first().expiresAtMs();
             format = context.format();
             if (context.hasNewRedundancy) {
@@ -323,7 +322,7 @@ public final class GroupStore implements AutoCloseable {
                 hasPeakTime = GroupTime.peakMs(store) != 0;
             }
             return new ApplyOutcome(
-                    results,
+                    results.all(),
                     context.referenced,
                     context.released,
                     context.copies,

@@ -279,7 +279,7 @@ final class Sessions {
                 .array();
     }
 
-    private static Result withoutLargeParts(Result result) {
+    static Result withoutLargeParts(Result result) {
         if (result.hasMount()) {
             return result.getSerializedSize() <= MAX_WHOLE_RESULT_BYTES ? result : withoutExtendedAttributes(result);
         }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.it.S3Fixture;
+import io.moorage.protocol.ProcessSize;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -103,7 +104,7 @@ class S3InterruptedTest {
         }
     }
 
-    /** DeleteObjects has documents of up to 8 MiB; all requests together may hold 64 MiB of them. */
+    /** DeleteObjects has documents of up to 8 MiB; all requests together may hold a sixth of the heap. */
     @Test
     void documentsThatDoNotEndCannotFillTheMemory() throws Exception {
         String path = "/" + BUCKET + "?delete";
@@ -111,7 +112,7 @@ class S3InterruptedTest {
         byte[] small = "<Delete><Object><Key>absent</Key></Object></Delete>".getBytes(StandardCharsets.UTF_8);
         List<Socket> open = new ArrayList<>();
         try {
-            for (int i = 0; i < 8; i++) {
+            for (int i = 0; i < ProcessSize.heldBytes(Runtime.getRuntime().maxMemory()) / large.length; i++) {
                 sendAllButTheLastByte(path, large, open);
             }
             await().atMost(Duration.ofSeconds(60))

@@ -19,9 +19,9 @@ import io.moorage.api.s3.object.ObjectCopies;
 import io.moorage.api.s3.object.ObjectWrites;
 import io.moorage.api.s3.object.StoredObject;
 import io.moorage.api.s3.object.UploadedContent;
+import io.moorage.client.CopiedRange;
 import io.moorage.client.EntryReader;
 import io.moorage.client.PutOptions;
-import io.moorage.client.RangeInputStream;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.CopyOptions;
 import io.moorage.protocol.v1.ByteRange;
@@ -213,7 +213,11 @@ public final class UploadParts {
 
         /** @param reader of the plain bytes */
         Entry streamBytes(EntryReader reader, Optional<Encryptor> encryptor) throws IOException {
-            try (RangeInputStream body = new RangeInputStream(reader, range.getOffset(), range.getLength())) {
+            try (CopiedRange body = new CopiedRange(
+                    reader,
+                    range.getOffset(),
+                    range.getLength(),
+                    upload.bucket().options())) {
                 InputStream plain = RunningChecksum.input(body, checksums);
                 // The store asks for digests and then for attributes, once each, after the last byte.
                 byte[][] plainMd5 = {null};

@@ -16,9 +16,9 @@ import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlDocument;
+import io.moorage.client.CopiedRange;
 import io.moorage.client.EntryReader;
 import io.moorage.client.PutOptions;
-import io.moorage.client.RangeInputStream;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.CopyOptions;
 import io.moorage.protocol.v1.Digest;
@@ -256,10 +256,11 @@ public final class ObjectCopies {
 
         Entry streamBytes(ObjectEncryption encryption, Optional<Encryptor> encryptor) throws IOException {
             try (EntryReader reader = source.open(original);
-                    RangeInputStream plain = new RangeInputStream(
+                    CopiedRange plain = new CopiedRange(
                             encryption.decrypt(reader, CustomerKey.ofCopySource(exchange.headers())),
                             0,
-                            original.size())) {
+                            original.size(),
+                            bucket.options())) {
                 List<Digest> digests = UploadedContent.digests(encryptor, content.digests());
                 String md5 = new StoredObject(Entry.newBuilder()
                                 .addAllDigests(content.digests())

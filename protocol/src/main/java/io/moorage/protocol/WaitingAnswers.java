@@ -1,0 +1,51 @@
+package io.moorage.protocol;
+
+import io.moorage.protocol.v1.Answer;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.ErrorDetail;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Bounds the long answers that wait to be sent or used. Hundreds of short calls can each return megabytes, and nobody knows that when the
+ * calls are accepted. An answer without room is dropped, so its caller repeats the call as after a broken connection. Thread-safe.
+ */
+@NullMarked
+public final class WaitingAnswers {
+    /** Has room for an entry with its inline bytes. */
+    private static final int MAX_SHORT_BYTES = 80 << 10;
+
+    private static final ErrorDetail DROPPED = ErrorDetail.newBuilder()
+            .setCode(ErrorCode.ERROR_CODE_SLOW_DOWN)
+            .setMessage("too many long answers wait in memory; retry later")
+            .setRetryAfterMs(200)
+            .build();
+
+    private final long maxBytes;
+    private final AtomicLong bytes = new AtomicLong();
+
+    /** Takes its limit from the heap. */
+    public WaitingAnswers() {
+        this(ProcessSize.heldBytes(Runtime.getRuntime().maxMemory()) / 2);
+    }
+
+    WaitingAnswers(long maxBytes) {
+        this.maxBytes = maxBytes;
+    }
+
+    /** Returns the answer, or SLOW_DOWN in its place. The caller must {@link #remove} what is returned. */
+    public Answer add(Answer answer) {
+        int size = answer.getSerializedSize();
+        if (size <= MAX_SHORT_BYTES || bytes.getAndAdd(size) < maxBytes) {
+            return answer;
+        }
+        bytes.addAndGet(-size);
+        return Answer.newBuilder().setId(answer.getId()).setError(DROPPED).build();
+    }
+
+    public void remove(Answer answer) {
+        if (answer.getSerializedSize() > MAX_SHORT_BYTES) {
+            bytes.addAndGet(-answer.getSerializedSize());
+        }
+    }
+}
