@@ -70,9 +70,8 @@ public final class HttpExchange {
 
     private String operation;
     private Authorizer authorizer = Authorizer.anonymous();
-    private int bufferedKib;
-    /** The client for whose share {@link #bufferedKib} counts; null until the first byte. */
-    private String bufferOwner;
+    private final HeldMemory written;
+    private final HeldMemory read;
 
     /** Null: the signature does not cover the body. */
     private byte[] bodySha256;
@@ -82,6 +81,8 @@ public final class HttpExchange {
         this.allowance = allowance;
         this.context = context;
         this.requestId = requestId;
+        this.written = new HeldMemory(pipeline.writtenKib);
+        this.read = new HeldMemory(pipeline.readKib);
         this.operation = operation;
         this.pipeline = pipeline;
         this.audit = new AuditDetails(!READING_METHODS.contains(context.req().getMethod()));
@@ -271,8 +272,8 @@ public final class HttpExchange {
             return;
         }
         // The answer to a write cannot be refused here, because the write has taken effect.
-        if (isGet() && slotOwner != null && !reserveAnswer(length)) {
-            throw pipeline.buffersFull();
+        if (isGet() && slotOwner != null) {
+            reserveAnswerToRead(length);
         }
         if (allowance.beginResponse(length, isGet()) && length <= Listener.BUFFER_BYTES) {
             allowance.moved((int) length);
@@ -320,8 +321,8 @@ public final class HttpExchange {
     }
 
     /**
-     * Reads a body that a handler needs as a whole. The bodies and long answers of all running requests together take at most a sixth of the
-     * heap, as a {@link io.moorage.protocol.SharedLimit}. Only bytes that have arrived count, so that slow senders cannot occupy the memory.
+     * Reads a body that a handler needs as a whole. The bodies of all running requests together take at most a sixth of the heap.
+     * Only bytes that have arrived count, so that slow senders cannot occupy the memory.
      *
      * @param body this request's, perhaps decoded
      * @return more than {@code maxBytes} bytes if the body is longer
@@ -331,28 +332,29 @@ public final class HttpExchange {
         return new BufferedBodyStream(body).readNBytes(maxBytes + 1);
     }
 
-    /** Takes memory for an answer, which may use that of the body. Returns false if too much is in use. */
-    public boolean reserveAnswer(long bytes) {
-        return reserve(Math.min(bytes - UNRESERVED_ANSWER_BYTES, MAX_RESERVED_ANSWER_BYTES));
+    /** Takes memory for the answer to a request that has had no effect. @throws HttpError 503 if too much is in use */
+    public void reserveAnswerToRead(long bytes) {
+        if (!reserveAnswer(read, bytes)) {
+            throw pipeline.buffersFull();
+        }
     }
 
-    private boolean reserve(long bytesInAll) {
-        int more = (int) ((bytesInAll + 1023) / 1024) - bufferedKib;
-        if (more > 0) {
-            bufferOwner = bufferOwner == null ? authorizer.principal().name() : bufferOwner;
-            if (!pipeline.reserveBuffer(bufferOwner, more)) {
-                return false;
-            }
-            bufferedKib += more;
-        }
-        return true;
+    /** Takes memory for the answer to a write, which may use that of the body. Returns false if too much is in use. */
+    public boolean reserveAnswerToWrite(long bytes) {
+        return reserveAnswer(written, bytes);
+    }
+
+    private boolean reserveAnswer(HeldMemory memory, long bytes) {
+        return bytes <= UNRESERVED_ANSWER_BYTES
+                || memory.growTo(
+                        Math.min(bytes - UNRESERVED_ANSWER_BYTES, MAX_RESERVED_ANSWER_BYTES),
+                        authorizer.principal().name());
     }
 
     /** Returns the memory that this request has taken to the pipeline. */
     void releaseBuffer() {
-        if (bufferOwner != null) {
-            pipeline.releaseBuffer(bufferOwner, bufferedKib);
-        }
+        written.release();
+        read.release();
     }
 
     /**
@@ -578,6 +580,7 @@ public final class HttpExchange {
         context.status(status);
         context.contentType("application/json");
         JsonAnswer answer = new JsonAnswer(JSON, value);
+        longAnswer = null;
         answer.kept().ifPresentOrElse(context::result, () -> longAnswer = answer);
     }
 
@@ -593,7 +596,7 @@ public final class HttpExchange {
         public int read(byte[] target, int offset, int length) throws IOException {
             int n = in.read(target, offset, length);
             bytes += Math.max(0, n);
-            if (!reserve(bytes)) {
+            if (!written.growTo(bytes, authorizer.principal().name())) {
                 throw pipeline.buffersFull();
             }
             return n;

@@ -1,6 +1,7 @@
 package io.moorage.api.http;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -59,8 +60,15 @@ final class JsonAnswer {
         return text.length <= MAX_KEPT_BYTES ? Optional.of(text.toByteArray()) : Optional.empty();
     }
 
-    /** Leaves the stream open. */
+    /** Leaves the stream open, and passes its exceptions on as they are. */
     void writeTo(OutputStream out) throws IOException {
-        json.writer().without(JsonGenerator.Feature.AUTO_CLOSE_TARGET).writeValue(out, value);
+        try {
+            json.writer().without(JsonGenerator.Feature.AUTO_CLOSE_TARGET).writeValue(out, value);
+        } catch (JsonMappingException e) {
+            if (e.getCause() instanceof RuntimeException cause) {
+                throw cause;
+            }
+            throw e;
+        }
     }
 }

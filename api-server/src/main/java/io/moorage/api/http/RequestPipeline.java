@@ -16,7 +16,6 @@ import io.moorage.api.limits.RequestSlots;
 import io.moorage.api.limits.TrafficMeter;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.Overload;
-import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.v1.ErrorCode;
@@ -140,8 +139,10 @@ public final class RequestPipeline {
     private final RequestSlots slots;
     private final RateLimiter limiter;
     /** Memory for request bodies that handlers hold as a whole; see {@link HttpExchange#readWhole}. */
-    private final SharedLimit bufferKib =
-            new SharedLimit(ProcessSize.heldBytes(Runtime.getRuntime().maxMemory()) / 1024);
+    /** For bodies in memory, and for long answers to writes. */
+    final SharedLimit writtenKib = HeldMemory.newLimit();
+    /** For long answers to reads. It is separate, so that slow readers cannot fail a write. */
+    final SharedLimit readKib = HeldMemory.newLimit();
 
     final int minBytesPerSecond;
     final ClientAddresses clients;
@@ -302,17 +303,8 @@ public final class RequestPipeline {
         return frontEnd.error(FrontEnd.Failure.OVERLOADED).header("Retry-After", "1");
     }
 
-    /** Takes memory for a body or an answer, until the request ends. Returns false if too much is in use. */
-    boolean reserveBuffer(String client, int kib) {
-        return bufferKib.tryAcquire(client, kib);
-    }
-
     HttpError buffersFull() {
         return frontEnd.error(FrontEnd.Failure.BUFFERS_FULL).header("Retry-After", "1");
-    }
-
-    void releaseBuffer(String client, int kib) {
-        bufferKib.release(client, kib);
     }
 
     private HttpError otherError(HttpExchange exchange, Throwable failure) {

@@ -185,7 +185,9 @@ final class AuthorizedKv implements Kv {
         if (!hasSucceeded && written == 0) {
             exchange.audit().setConditionFailed();
         }
-        if (!exchange.reserveAnswer(result.getSerializedSize())) {
+        if (written == 0) {
+            exchange.reserveAnswerToRead(result.getSerializedSize());
+        } else if (!exchange.reserveAnswerToWrite(result.getSerializedSize())) {
             throw AnswerLostException.of(transact, result);
         }
         return result;

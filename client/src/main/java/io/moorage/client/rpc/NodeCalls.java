@@ -95,8 +95,17 @@ final class NodeCalls implements AutoCloseable {
         call.setTimeoutMs(timeoutMs(timeoutNanos));
         long began = System.nanoTime();
         Sent sent = enqueue(address, call);
-        sent.stream().startSending();
-        return answer(address, sent, began, timeoutNanos, isFutile);
+        try {
+            sent.stream().startSending();
+            return answer(address, sent, began, timeoutNanos, isFutile);
+        } finally {
+            stopCounting(sent);
+        }
+    }
+
+    /** Takes an answer from those that are {@link #waiting}, now or when it arrives. */
+    private void stopCounting(Sent sent) {
+        CompletableFuture<Void> unused = sent.answer().thenAccept(waiting::remove);
     }
 
     /**
@@ -111,6 +120,8 @@ final class NodeCalls implements AutoCloseable {
         List<Supplier<Answer>> answers = new ArrayList<>();
         for (Call.Builder call : calls) {
             Sent sent = enqueue(address, call.setTimeoutMs(timeoutMs(timeoutNanos)));
+            // A caller that fails would leave its answers counted for ever.
+            stopCounting(sent);
             used.add(sent.stream());
             answers.add(() -> answer(address, sent, began, timeoutNanos, isFutile));
         }
@@ -142,9 +153,6 @@ final class NodeCalls implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw abandon(sent, "interrupted while waiting for " + address);
-        } finally {
-            // The answer to an abandoned call may be arriving right now.
-            CompletableFuture<Void> unused = sent.answer().thenAccept(waiting::remove);
         }
     }
 
