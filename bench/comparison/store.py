@@ -13,8 +13,8 @@ import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable
 from pathlib import Path
-from urllib.parse import quote
 from typing import TypeVar
+from urllib.parse import quote
 
 from . import BenchError
 from .request import HOST, Presigner, Request
