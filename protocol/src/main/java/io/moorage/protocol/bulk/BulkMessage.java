@@ -28,7 +28,8 @@ public record BulkMessage<T extends Message>(T fields, ByteBuf data) {
     /**
      * The pool for the data of messages, and for the buffers of bulk connections. Netty frees a chunk of a pool as soon as it is empty, and
      * clears each new one. With its two arenas for each core, that takes a tenth of the CPU time of a read. So this pool has one
-     * arena. Its chunks have 4 MiB, because the first one is resident even in an idle process.
+     * arena. Its chunks have 8 MiB unless the process is small. Smaller ones slow large puts, and the first one is resident even in an idle
+     * process.
      *
      * <p>Its buffers begin at pages, so direct I/O can write them. They would otherwise begin 16 bytes after one, where the kernel of an
      * AMD EPYC copies from the page cache four times as slowly.
@@ -38,7 +39,7 @@ public record BulkMessage<T extends Message>(T fields, ByteBuf data) {
             0,
             1,
             8192,
-            9,
+            Runtime.getRuntime().maxMemory() < 200 << 20 ? 9 : 10,
             PooledByteBufAllocator.defaultSmallCacheSize(),
             PooledByteBufAllocator.defaultNormalCacheSize(),
             false,
