@@ -7,8 +7,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Bounds the long answers that wait to be sent or used. Hundreds of short calls can each return megabytes, and nobody knows that when the
- * calls are accepted. An answer without room is dropped, so its caller repeats the call as after a broken connection. Thread-safe.
+ * Bounds the long answers that wait to be sent or used. Hundreds of short calls can each return megabytes, and a node accepts them before it
+ * knows that. This class drops an answer that does not fit, so its caller repeats the call as after a broken connection. Thread-safe.
  */
 @NullMarked
 public final class WaitingAnswers {

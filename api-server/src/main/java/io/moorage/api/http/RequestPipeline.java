@@ -138,7 +138,6 @@ public final class RequestPipeline {
     private final AtomicBoolean accessLog;
     private final RequestSlots slots;
     private final RateLimiter limiter;
-    /** Memory for request bodies that handlers hold as a whole; see {@link HttpExchange#readWhole}. */
     /** For bodies in memory, and for long answers to writes. */
     final SharedLimit writtenKib = HeldMemory.newLimit();
     /** For long answers to reads. It is separate, so that slow readers cannot fail a write. */
