@@ -9,12 +9,14 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
+import io.moorage.admin.control.RateLimits;
 import io.moorage.api.rest.RestFrontEnd.Route;
 import io.moorage.api.security.RoutePermission;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.users.Users.Subject;
+import io.moorage.crds.GeneratedKeys;
 import io.moorage.it.mounts.MountCalls;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -132,6 +134,24 @@ class AccessTest {
             assertThat(response.statusCode()).as(authorization).isEqualTo(401);
             assertThat(response.headers().firstValue("WWW-Authenticate")).isPresent();
         }
+    }
+
+    @Test
+    void wrongSecretsDoNotBlockAGeneratedKey() throws Exception {
+        Route route = routes().findFirst().orElseThrow();
+        AccessKey key = S3Fixture.users()
+                .createWithKey(
+                        "generated",
+                        ClusterRole.VIEWER,
+                        List.of(AccessGrant.EVERYTHING),
+                        RateLimits.NONE,
+                        GeneratedKeys.newId(),
+                        GeneratedKeys.newSecret());
+        for (int i = 0; i < 20; i++) {
+            assertThat(send(route, true, basic(key.id(), "guess" + i)).statusCode())
+                    .isEqualTo(401);
+        }
+        assertThat(send(route, true, TestUsers.basic(key)).statusCode()).isEqualTo(200);
     }
 
     @Test

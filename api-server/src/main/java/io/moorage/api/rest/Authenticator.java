@@ -106,7 +106,7 @@ public final class Authenticator {
             throw isProven ? KeyRefusal.suspended(id, unknownKey()) : KeyRefusal.unproven(id, unknownKey());
         }
         if (!isProven) {
-            failures.add(address, id);
+            failures.add(address, key);
             throw KeyRefusal.unproven(id, unauthenticated("the access key's secret is wrong"));
         }
         return key;
@@ -150,7 +150,7 @@ public final class Authenticator {
         return new Problem(
                         429,
                         "slow-down",
-                        "too many requests with a wrong secret for this access key came from this address; wait a minute")
+                        "too many requests with a wrong secret or signature for this access key came from this address; wait a minute")
                 .header("Retry-After", "60");
     }
 

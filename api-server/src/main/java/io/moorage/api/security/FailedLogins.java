@@ -2,12 +2,15 @@ package io.moorage.api.security;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import io.moorage.api.users.Users.AccessKey;
+import io.moorage.crds.GeneratedKeys;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Slows down guessing of secrets. After {@value #MAX_FAILURES} failures within a minute, an address may not try the same access key
- * for the rest of that minute. Other keys are not affected: many clients may share an address. Thread-safe.
+ * Slows down guessing of secrets that users chose. After {@value #MAX_FAILURES} failures within a minute, an address may not try the same
+ * access key for the rest of that minute. Other keys are not affected: many clients may share an address. Nobody can guess a generated
+ * secret, so its failures are not counted. Thread-safe.
  */
 public final class FailedLogins {
     private static final int MAX_FAILURES = 10;
@@ -25,8 +28,10 @@ public final class FailedLogins {
         return failed != null && failed.get() >= MAX_FAILURES;
     }
 
-    public void add(String address, String accessKeyId) {
-        failures.get(new Attempt(address, accessKeyId), ignored -> new AtomicInteger())
-                .incrementAndGet();
+    public void add(String address, AccessKey key) {
+        if (!GeneratedKeys.isGenerated(key.id(), key.secret())) {
+            failures.get(new Attempt(address, key.id()), ignored -> new AtomicInteger())
+                    .incrementAndGet();
+        }
     }
 }

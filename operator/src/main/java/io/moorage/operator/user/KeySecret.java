@@ -4,13 +4,13 @@ import com.google.common.primitives.Ints;
 import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
+import io.moorage.crds.GeneratedKeys;
 import io.moorage.crds.StorageUser;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.DerivedNames;
 import io.moorage.operator.common.Names;
 import io.moorage.protocol.Hashes;
 import java.nio.charset.StandardCharsets;
-import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Base64;
@@ -70,21 +70,8 @@ record KeySecret(AccessKeyPair keys, String rotation, Instant created, List<Form
      * @param secret 40 characters
      */
     record AccessKeyPair(String id, String secret) {
-        private static final String BASE32 = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
-        private static final String PREFIX = "MOOR";
-        private static final int ID_LENGTH = 20;
-        private static final int SECRET_BYTES = 30;
-        private static final SecureRandom RANDOM = new SecureRandom();
-
-        /** Creates new keys, with 80 random bits in the id and 240 in the secret. */
         static AccessKeyPair random() {
-            StringBuilder id = new StringBuilder(PREFIX);
-            while (id.length() < ID_LENGTH) {
-                id.append(BASE32.charAt(RANDOM.nextInt(BASE32.length())));
-            }
-            byte[] secret = new byte[SECRET_BYTES];
-            RANDOM.nextBytes(secret);
-            return new AccessKeyPair(id.toString(), Base64.getEncoder().encodeToString(secret));
+            return new AccessKeyPair(GeneratedKeys.newId(), GeneratedKeys.newSecret());
         }
 
         /** Hash that shows whether the keys were changed, without revealing them. */

@@ -12,6 +12,7 @@ import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.moorage.crds.ApiStatusBuilder;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.GeneratedKeys;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatusBuilder;
@@ -393,6 +394,8 @@ class StorageUserReconcilerTest {
         ready(spec -> spec.importKeyFrom(new Reference("former")), "False KeyNotImported");
         annotate("revoke-1");
         awaitReady("True KeysInSecret");
+        assertThat(GeneratedKeys.isGenerated(value("u", "accessKeyId"), value("u", "secretAccessKey")))
+                .isTrue();
         assertThat(value("u", "accessKeyId")).startsWith("MOOR");
     }
 

@@ -9,6 +9,7 @@ import io.moorage.api.s3.http.S3Exception;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -17,6 +18,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.NullMarked;
@@ -110,20 +112,51 @@ record SignatureV2(String accessKeyId, String signature, String date, boolean is
      * @throws S3Exception SignatureDoesNotMatch
      */
     void verify(String secret, RequestHead options, Iterable<String> paths) {
+        List<String> tried = new ArrayList<>();
+        for (String path : paths) {
+            if (fits(secret, options, path)) {
+                return;
+            }
+            tried.add(path);
+        }
+        List<String> signedHeaders = Stream.concat(
+                        Stream.of("content-md5", "content-type", "date"), amzHeaders(options.headers()))
+                .toList();
+        S3Exception mismatch = Mismatches.explain(
+                options,
+                signedHeaders,
+                List.of(),
+                original -> tried.stream().anyMatch(path -> fits(secret, original, path)));
+        throw SignatureV4Verifier.withSigned(
+                mismatch,
+                accessKeyId,
+                stringsToSign(options, tried.get(0)).iterator().next(),
+                signature);
+    }
+
+    private boolean fits(String secret, RequestHead options, String path) {
+        return stringsToSign(options, path).stream()
+                .anyMatch(text -> SignatureV4.matches(sign(secret, text), signature));
+    }
+
+    /** Returns what clients may have signed, beginning with what AWS specifies. */
+    private Set<String> stringsToSign(RequestHead options, String path) {
         // Beside x-amz-date, AWS specifies an empty date. boto3 signs the header Date all the same.
         List<String> dates = !isLink && options.headers().has("x-amz-date") ? List.of("", date) : List.of(date);
         Set<String> candidates = new LinkedHashSet<>();
-        for (String path : paths) {
-            for (String signedDate : dates) {
-                String start = start(options, signedDate) + path;
-                candidates.add(start + subresources(options.query(), true));
-                candidates.add(start + subresources(options.query(), isLink));
-            }
-            if (candidates.stream().anyMatch(text -> SignatureV4.matches(sign(secret, text), signature))) {
-                return;
-            }
+        for (String signedDate : dates) {
+            String start = start(options, signedDate) + path;
+            candidates.add(start + subresources(options.query(), true));
+            candidates.add(start + subresources(options.query(), isLink));
         }
-        throw SignatureV4Verifier.mismatch(accessKeyId, candidates.iterator().next(), signature);
+        return candidates;
+    }
+
+    private static Stream<String> amzHeaders(Headers headers) {
+        return headers.names().stream()
+                .map(name -> name.toLowerCase(Locale.ROOT))
+                .filter(name -> name.startsWith("x-amz-"))
+                .sorted();
     }
 
     private static String start(RequestHead options, String date) {
@@ -135,10 +168,7 @@ record SignatureV2(String accessKeyId, String signature, String date, boolean is
                 headers.first("Content-Type").orElse(""),
                 date,
                 ""));
-        headers.names().stream()
-                .map(name -> name.toLowerCase(Locale.ROOT))
-                .filter(name -> name.startsWith("x-amz-"))
-                .sorted()
+        amzHeaders(headers)
                 .forEach(name -> text.append(name)
                         .append(':')
                         .append(headers.all(name).stream().map(String::trim).collect(Collectors.joining(",")))

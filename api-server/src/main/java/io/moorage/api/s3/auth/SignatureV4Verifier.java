@@ -93,6 +93,13 @@ public final class SignatureV4Verifier {
 
     private final Function<String, Optional<AccessKey>> keys;
     private final FailedLogins failures;
+
+    /**
+     * Counts the mismatches of requests that lack a signed header, so that a proxy that drops one blocks no other request. They must be
+     * counted, because a signature of an empty value is accepted.
+     */
+    private final FailedLogins incompleteRequests = new FailedLogins();
+
     private final SessionTokens sessions;
 
     /** By scope and secret. Deriving one takes four HMACs, and verifying a request with it takes one. */
@@ -132,7 +139,7 @@ public final class SignatureV4Verifier {
                 .orElseThrow(() -> new S3Exception(
                         S3ErrorCode.ACCESS_DENIED, "The request must be signed in the header Authorization."));
         SignatureClaim claim = SignatureClaim.fromHeader(authorization, head.headers(), "sts");
-        return guarded(client, claim.credential().accessKeyId(), () -> {
+        return guarded(client, claim.credential().accessKeyId(), missingHeaders(head, claim), () -> {
             checkSkew(head, claim.signedAt(), claim.timestamp());
             checkSignedHeaders(head, claim);
             Signer signer =
@@ -150,26 +157,43 @@ public final class SignatureV4Verifier {
     }
 
     <T> T guarded(ClientConnection client, String accessKeyId, Supplier<T> verification) {
+        return guarded(client, accessKeyId, List.of(), verification);
+    }
+
+    private static List<String> missingHeaders(RequestHead head, SignatureClaim claim) {
+        return claim.signedHeaders().stream()
+                .filter(name -> !head.headers().has(name))
+                .toList();
+    }
+
+    /** Runs a verification unless the client has guessed too often, and counts a mismatch that may be a guess. */
+    private <T> T guarded(
+            ClientConnection client, String accessKeyId, List<String> missingHeaders, Supplier<T> verification) {
         if (failures.isBlocked(client.address(), accessKeyId)) {
             throw KeyRefusal.unproven(
                     accessKeyId,
                     new S3Exception(
                                     S3ErrorCode.SLOW_DOWN,
-                                    "Too many requests with a wrong secret for this access key came from this address; wait a minute.")
+                                    "Too many requests with a wrong secret or signature for this access key came from this address; wait a"
+                                            + " minute. If the secret is right, a proxy may change a signed header.")
                             .header("Retry-After", "60"));
+        }
+        if (!missingHeaders.isEmpty() && incompleteRequests.isBlocked(client.address(), accessKeyId)) {
+            throw KeyRefusal.unproven(accessKeyId, Mismatches.missing(missingHeaders));
         }
         try {
             return verification.get();
         } catch (S3Exception e) {
-            // An unknown key has no secret to guess, and its clients must keep learning the real cause.
             if (e.code() == S3ErrorCode.SIGNATURE_DOES_NOT_MATCH) {
+                // Empty for temporary credentials, whose secrets are always generated.
+                Optional<AccessKey> key = keys.apply(accessKeyId);
                 // The answer for a suspended user must not depend on the secret.
-                if (keys.apply(accessKeyId)
-                        .filter(key -> key.user().suspended())
-                        .isPresent()) {
+                if (key.isPresent() && key.get().user().suspended()) {
                     throw KeyRefusal.unproven(accessKeyId, unknownKey(accessKeyId));
                 }
-                failures.add(client.address(), accessKeyId);
+                if (key.isPresent() && !Mismatches.provesSecret(e)) {
+                    (missingHeaders.isEmpty() ? failures : incompleteRequests).add(client.address(), key.get());
+                }
             }
             throw e.getCause() == null ? KeyRefusal.unproven(accessKeyId, e) : e;
         }
@@ -208,6 +232,7 @@ public final class SignatureV4Verifier {
         return guarded(
                 client,
                 claim.credential().accessKeyId(),
+                missingHeaders(head, claim),
                 () -> presigned ? verifyPresigned(head, paths, claim) : verifyHeader(head, paths, claim));
     }
 
@@ -358,8 +383,11 @@ public final class SignatureV4Verifier {
     }
 
     static S3Exception mismatch(String accessKeyId, String stringToSign, String provided) {
-        return new S3Exception(S3ErrorCode.SIGNATURE_DOES_NOT_MATCH)
-                .with("AWSAccessKeyId", accessKeyId)
+        return withSigned(new S3Exception(S3ErrorCode.SIGNATURE_DOES_NOT_MATCH), accessKeyId, stringToSign, provided);
+    }
+
+    static S3Exception withSigned(S3Exception mismatch, String accessKeyId, String stringToSign, String provided) {
+        return mismatch.with("AWSAccessKeyId", accessKeyId)
                 .with("StringToSign", stringToSign)
                 .with("SignatureProvided", provided);
     }
@@ -371,23 +399,50 @@ public final class SignatureV4Verifier {
             byte[] signingKey,
             Collection<String> signedPayloads) {
         String query = head.query().canonical(SignatureClaim.SIGNATURE_PARAMETER);
-        String firstCandidate = null;
+        // Finding a further path may ask Kubernetes, so each is found only once, and only if it is needed.
+        List<String> tried = new ArrayList<>();
         for (String path : paths) {
-            for (String payload : signedPayloads) {
-                String canonicalRequest = SignatureV4.canonicalRequest(
-                        head.method(), path, query, head.headers(), claim.signedHeaders(), payload);
-                String signature = SignatureV4.sign(signingKey, stringToSign(claim, canonicalRequest));
-                if (SignatureV4.matches(signature, claim.signature())) {
-                    return;
-                }
-                firstCandidate = firstCandidate == null ? canonicalRequest : firstCandidate;
+            if (fits(head, path, query, claim, signingKey, signedPayloads)) {
+                return;
+            }
+            tried.add(path);
+        }
+        S3Exception mismatch = Mismatches.explain(
+                head,
+                claim.signedHeaders(),
+                missingHeaders(head, claim),
+                original -> tried.stream()
+                        .anyMatch(path -> fits(original, path, query, claim, signingKey, signedPayloads)));
+        String canonicalRequest = SignatureV4.canonicalRequest(
+                head.method(),
+                tried.get(0),
+                query,
+                head.headers(),
+                claim.signedHeaders(),
+                signedPayloads.iterator().next());
+        String stringToSign = stringToSign(claim, canonicalRequest);
+        throw withSigned(mismatch, claim.credential().accessKeyId(), stringToSign, claim.signature())
+                .with("StringToSignBytes", hex(stringToSign))
+                .with("CanonicalRequest", canonicalRequest)
+                .with("CanonicalRequestBytes", hex(canonicalRequest));
+    }
+
+    private static boolean fits(
+            RequestHead head,
+            String path,
+            String query,
+            SignatureClaim claim,
+            byte[] signingKey,
+            Collection<String> signedPayloads) {
+        for (String payload : signedPayloads) {
+            String canonicalRequest = SignatureV4.canonicalRequest(
+                    head.method(), path, query, head.headers(), claim.signedHeaders(), payload);
+            String signature = SignatureV4.sign(signingKey, stringToSign(claim, canonicalRequest));
+            if (SignatureV4.matches(signature, claim.signature())) {
+                return true;
             }
         }
-        String stringToSign = stringToSign(claim, firstCandidate);
-        throw mismatch(claim.credential().accessKeyId(), stringToSign, claim.signature())
-                .with("StringToSignBytes", hex(stringToSign))
-                .with("CanonicalRequest", firstCandidate)
-                .with("CanonicalRequestBytes", hex(firstCandidate));
+        return false;
     }
 
     private static String stringToSign(SignatureClaim claim, String canonicalRequest) {

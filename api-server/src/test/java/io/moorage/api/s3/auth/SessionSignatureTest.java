@@ -143,6 +143,19 @@ class SessionSignatureTest {
                 () -> verifier.verify(inHeader(new AccessKey("KEY", "secret", ANN), "t"), TestKeys.newClient()));
     }
 
+    @Test
+    void mismatchesDoNotBlockASession() {
+        AccessKey key = session.session().key();
+        RequestHead wrong = inHeader(new AccessKey(key.id(), "guessed", ANN), session.token());
+        for (int i = 0; i < 30; i++) {
+            refuse(S3ErrorCode.SIGNATURE_DOES_NOT_MATCH, () -> verifier.verify(wrong, CLIENT));
+        }
+        assertThat(verifier.verify(inHeader(key, session.token()), CLIENT)
+                        .principal()
+                        .name())
+                .isEqualTo("ann");
+    }
+
     /** What botocore 1.43 sends for {@code aws sts get-caller-identity}. */
     @Test
     void requestOfBotocoreToTheSecurityTokenService() {
