@@ -29,7 +29,7 @@ public final class WaitingAnswers {
         this(ProcessSize.heldBytes(Runtime.getRuntime().maxMemory()) / 2);
     }
 
-    WaitingAnswers(long maxBytes) {
+    public WaitingAnswers(long maxBytes) {
         this.maxBytes = maxBytes;
     }
 
@@ -40,12 +40,53 @@ public final class WaitingAnswers {
             return answer;
         }
         bytes.addAndGet(-size);
+        return dropped(answer);
+    }
+
+    private static Answer dropped(Answer answer) {
         return Answer.newBuilder().setId(answer.getId()).setError(DROPPED).build();
     }
 
     public void remove(Answer answer) {
         if (answer.getSerializedSize() > MAX_SHORT_BYTES) {
             bytes.addAndGet(-answer.getSerializedSize());
+        }
+    }
+
+    /** Returns the share of a new stream of a node. Its owner must remove all that it has added. */
+    public Share newShare() {
+        return new Share();
+    }
+
+    /**
+     * The answers of one of a node's streams. Streams share the limit as users share a {@link SharedLimit}, so a client that has stopped
+     * reading leaves a reserve to the others. A node may have any number of streams, so short answers count too. Not thread-safe.
+     */
+    public final class Share {
+        /** Dropping such an answer would save little, and the answers of most writes are this short. */
+        private static final int MAX_TINY_BYTES = 1024;
+
+        private long ownBytes;
+
+        private Share() {}
+
+        /** Returns the answer, or SLOW_DOWN in its place, and counts what it returns. */
+        public Answer add(Answer answer) {
+            Answer kept = answer.getSerializedSize() <= MAX_TINY_BYTES || hasRoom() ? answer : dropped(answer);
+            ownBytes += kept.getSerializedSize();
+            bytes.addAndGet(kept.getSerializedSize());
+            return kept;
+        }
+
+        /** Stops counting up to so many bytes. */
+        public void remove(long answerBytes) {
+            long removed = Math.min(answerBytes, ownBytes);
+            ownBytes -= removed;
+            bytes.addAndGet(-removed);
+        }
+
+        public boolean hasRoom() {
+            return SharedLimit.admits(Math.toIntExact(maxBytes), bytes.get(), ownBytes);
         }
     }
 }

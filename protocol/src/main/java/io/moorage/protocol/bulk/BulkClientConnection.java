@@ -46,7 +46,7 @@ final class BulkClientConnection extends BulkConnection {
 
     /** @param onSilence is called if the connection has worked, and ends because the server sends nothing */
     BulkClientConnection(Channel channel, Duration heartbeatPeriod, Runnable onSilence) {
-        super(channel, LIMITS, heartbeatPeriod);
+        super(channel, LIMITS, null, heartbeatPeriod);
         this.onSilence = onSilence;
     }
 

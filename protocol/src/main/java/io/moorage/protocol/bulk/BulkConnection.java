@@ -52,9 +52,9 @@ abstract class BulkConnection extends ChannelInboundHandlerAdapter {
     private int silentPeriods;
     private boolean hasEnded;
 
-    BulkConnection(Channel channel, BulkSender.Limits limits, Duration heartbeatPeriod) {
+    BulkConnection(Channel channel, BulkSender.Limits limits, @Nullable SendBudget budget, Duration heartbeatPeriod) {
         this.channel = channel;
-        this.sender = new BulkSender(channel, limits);
+        this.sender = new BulkSender(channel, limits, budget, BulkMessage::isMemoryScarce);
         this.heartbeatPeriod = heartbeatPeriod;
     }
 

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -27,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Memory.</b> The bytes of a message are <i>unsettled</i> until the server has given credit for them, or, on a server, until they leave
  * the queue. A call is ready while it has less than a window of them. No thread waits for a call that has sent its last message, so the
- * unsettled bytes of all such calls, the <i>backlog</i>, have a limit of their own: beyond it, no call is ready.
+ * unsettled bytes of all such calls, the <i>backlog</i>, have a limit of their own: beyond it, no call is ready. On a server, data also
+ * counts against the {@link SendBudget} of all connections, until the socket has taken it.
  */
 @NullMarked
 final class BulkSender {
@@ -54,6 +56,9 @@ final class BulkSender {
     private final Limits limits;
     private final BooleanSupplier isMemoryScarce;
 
+    /** Null on a client, whose uploads are bounded before they get here. */
+    private final SendBudget.@Nullable Share share;
+
     @GuardedBy("this")
     private final Deque<Queued> urgent = new ArrayDeque<>();
 
@@ -74,11 +79,8 @@ final class BulkSender {
     @GuardedBy("this")
     private boolean isClosed;
 
-    BulkSender(Channel channel, Limits limits) {
-        this(channel, limits, BulkMessage::isMemoryScarce);
-    }
-
-    BulkSender(Channel channel, Limits limits, BooleanSupplier isMemoryScarce) {
+    BulkSender(Channel channel, Limits limits, @Nullable SendBudget budget, BooleanSupplier isMemoryScarce) {
+        this.share = budget == null ? null : budget.newShare();
         this.isMemoryScarce = isMemoryScarce;
         this.channel = channel;
         this.limits = limits;
@@ -91,7 +93,8 @@ final class BulkSender {
 
     /**
      * @param onReady is called on the event loop, without a lock, when the lane may have become ready
-     * @param fieldsAreData whether all its messages wait for the socket, as data does
+     * @param fieldsAreData whether all its messages wait for the socket, as data does. A server's handler must then count its last message
+     *     itself, as {@link SendBudget.Share#hasRoom} describes
      */
     synchronized Lane openLane(Runnable onReady, boolean fieldsAreData) {
         Lane lane = new Lane(onReady, fieldsAreData);
@@ -126,6 +129,9 @@ final class BulkSender {
         urgent.clear();
         waiting.forEach(queued -> queued.frame().release());
         waiting.clear();
+        if (share != null) {
+            share.close();
+        }
     }
 
     @GuardedBy("this")
@@ -173,29 +179,43 @@ final class BulkSender {
     /** Joins the heads of successive frames, because each buffer becomes at least one TLS record. */
     private void write(List<Queued> batch) {
         ByteBuf heads = Unpooled.buffer();
+        ChannelFuture last = null;
+        long dataBytes = 0;
         for (Queued queued : batch) {
             BulkFrame frame = queued.frame();
+            dataBytes += queued.dataBytes();
             frame.writeHead(heads);
             if (frame.data().isReadable()) {
-                write(heads);
-                write(frame.data().retainedSlice());
+                Future<?> unused = write(heads);
+                last = write(frame.data().retainedSlice());
                 heads = Unpooled.buffer();
             }
         }
         if (heads.isReadable()) {
-            write(heads);
+            last = write(heads);
+        }
+        if (last != null && dataBytes > 0) {
+            long written = dataBytes;
+            last.addListener(done -> giveBack(written));
         }
         channel.flush();
     }
 
-    private void write(ByteBuf bytes) {
-        channel.write(bytes).addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
+    private ChannelFuture write(ByteBuf bytes) {
+        return channel.write(bytes).addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
+    }
+
+    private void giveBack(long bytes) {
+        if (share != null) {
+            share.giveBack(bytes);
+        }
     }
 
     /** The frames of one call. The sender's monitor guards the fields. */
     final class Lane {
 
         private final Runnable onReady;
+        private final Runnable onRoom = this::wakeLater;
         private final boolean fieldsAreData;
         private long unsettled;
 
@@ -216,7 +236,14 @@ final class BulkSender {
                         && !hasEnded
                         && unsettled < limits.windowBytes()
                         && backlog < limits.backlogBytes()
-                        && (unsettled < SCARCE_WINDOW_BYTES || !isMemoryScarce.getAsBoolean());
+                        && (unsettled < SCARCE_WINDOW_BYTES || !isMemoryScarce.getAsBoolean())
+                        && (share == null || share.hasRoom(fieldsAreData, onRoom));
+            }
+        }
+
+        private void wakeLater() {
+            if (channel.isOpen()) {
+                channel.eventLoop().execute(onReady);
             }
         }
 
@@ -231,6 +258,9 @@ final class BulkSender {
                     padding += frame.memoryBytes() - frame.data().readableBytes();
                 }
                 Queued queued = new Queued(frame.retained(), this);
+                if (share != null && queued.dataBytes() > 0) {
+                    share.take(queued.dataBytes());
+                }
                 if (waitingFrames > 0 || queued.dataBytes() > 0) {
                     waitingFrames++;
                     waiting.add(queued);
@@ -258,6 +288,7 @@ final class BulkSender {
                     if (equals(queued.lane())) {
                         all.remove();
                         waitingFrames--;
+                        giveBack(queued.dataBytes());
                         queued.frame().release();
                     }
                 }

@@ -33,6 +33,8 @@ public final class BulkServer implements AutoCloseable {
 
     private static final Metadata.Key<String> OFFER = Metadata.Key.of("moorage-bulk", Metadata.ASCII_STRING_MARSHALLER);
 
+    private static final int MAX_SEND_BYTES = 256 << 20;
+
     /** The servers that take calls of this process, by their addresses. */
     private static final Map<String, BulkServer> IN_PROCESS = new ConcurrentHashMap<>();
 
@@ -40,6 +42,7 @@ public final class BulkServer implements AutoCloseable {
     private final ServerCallExecutorSupplier executors;
     private final @Nullable SslContext tls;
     private final ReceiveBudget budget;
+    private final SendBudget sendBudget;
     private final Duration heartbeatPeriod;
     private final Set<BulkServerConnection> connections = ConcurrentHashMap.newKeySet();
 
@@ -56,6 +59,7 @@ public final class BulkServer implements AutoCloseable {
                 executors,
                 tls,
                 new ReceiveBudget(ProcessSize.current().receiveBytes()),
+                new SendBudget((int) Math.min(ProcessSize.current().scarceBytes() / 2, MAX_SEND_BYTES)),
                 BulkConnection.HEARTBEAT_PERIOD);
     }
 
@@ -64,11 +68,13 @@ public final class BulkServer implements AutoCloseable {
             ServerCallExecutorSupplier executors,
             @Nullable SslContext tls,
             ReceiveBudget budget,
+            SendBudget sendBudget,
             Duration heartbeatPeriod) {
         add(service);
         this.executors = executors;
         this.tls = tls;
         this.budget = budget;
+        this.sendBudget = sendBudget;
         this.heartbeatPeriod = heartbeatPeriod;
     }
 
@@ -124,7 +130,7 @@ public final class BulkServer implements AutoCloseable {
 
     private void accept(Channel channel) {
         BulkServerConnection connection =
-                new BulkServerConnection(channel, methods, executors, budget, heartbeatPeriod);
+                new BulkServerConnection(channel, methods, executors, budget, sendBudget, heartbeatPeriod);
         connections.add(connection);
         channel.closeFuture().addListener(closed -> connections.remove(connection));
         connection.start(tls == null ? null : tls.newHandler(BulkMessage.BUFFERS));

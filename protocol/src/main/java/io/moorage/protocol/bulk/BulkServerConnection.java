@@ -61,8 +61,9 @@ final class BulkServerConnection extends BulkConnection {
             Map<String, ServerMethodDefinition<?, ?>> methods,
             ServerCallExecutorSupplier executors,
             ReceiveBudget budget,
+            SendBudget sendBudget,
             Duration heartbeatPeriod) {
-        super(channel, LIMITS, heartbeatPeriod);
+        super(channel, LIMITS, sendBudget, heartbeatPeriod);
         this.methods = methods;
         this.executors = executors;
         this.budget = budget;

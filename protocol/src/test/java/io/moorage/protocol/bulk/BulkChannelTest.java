@@ -98,6 +98,7 @@ class BulkChannelTest {
     private final List<ByteBuf> buffers = new CopyOnWriteArrayList<>();
 
     private ReceiveBudget budget = new ReceiveBudget(64 << 20);
+    private final SendBudget sendBudget = new SendBudget(4 << 20);
     private BulkServer bulk;
     private Server server;
     private BulkChannel channel;
@@ -109,7 +110,7 @@ class BulkChannelTest {
         bulk.close();
         server.shutdownNow();
         eventually(() -> buffers.stream().allMatch(buffer -> buffer.refCnt() == 1));
-        eventually(() -> budget.usedBytes() == 0);
+        eventually(() -> budget.usedBytes() == 0 && sendBudget.usedBytes() == 0);
         buffers.forEach(ByteBuf::release);
         handlers.shutdown();
         Future<?> unused = serverLoop.shutdownGracefully(100, 1000, TimeUnit.MILLISECONDS);
@@ -432,7 +433,7 @@ class BulkChannelTest {
                 return handlers;
             }
         };
-        bulk = new BulkServer(service, executors, null, budget, heartbeat);
+        bulk = new BulkServer(service, executors, null, budget, sendBudget, heartbeat);
         server = NettyServerBuilder.forAddress(
                         new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), bulk.credentials())
                 .channelType(NioServerSocketChannel.class)

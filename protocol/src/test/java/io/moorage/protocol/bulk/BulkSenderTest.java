@@ -16,8 +16,8 @@ class BulkSenderTest {
 
     @Test
     void scarceMemoryHalvesTheWindowAndAWaitingCallIsAlwaysWoken() {
-        BulkSender sender =
-                new BulkSender(new EmbeddedChannel(), new BulkSender.Limits(WINDOW, WINDOW, true), () -> isScarce);
+        BulkSender sender = new BulkSender(
+                new EmbeddedChannel(), new BulkSender.Limits(WINDOW, WINDOW, true), null, () -> isScarce);
         BulkSender.Lane lane = sender.openLane(() -> wasWoken = true);
         ByteString bytes = ByteString.copyFrom(new byte[WINDOW / 2]);
         Random random = new Random(1);

@@ -16,7 +16,8 @@ import java.util.function.Function;
 /**
  * A client's stream of calls, many of which are in progress at a time. Calls arrive in batches; answers are sent as they become ready, in any
  * order, also in batches. Back-pressure: the next batch of calls is requested only while fewer than {@value #MAX_UNANSWERED} calls and
- * 8 MiB of answers wait.
+ * 8 MiB of answers wait. The answers of all streams share the node's {@link WaitingAnswers}; once that is full, a stream gets no more calls
+ * until its own answers are sent.
  *
  * <p>The monitor of this object guards all fields. One thread sends at a time ({@link #sending}), outside of the monitor. Thread-safe.
  */
@@ -34,8 +35,11 @@ final class CallStream implements StreamObserver<CallBatch> {
     private final Executor executor;
     private final ServerCallStreamObserver<AnswerBatch> out;
     private final ArrayDeque<Answer> ready = new ArrayDeque<>();
-    private final WaitingAnswers waiting = new WaitingAnswers();
+    private final WaitingAnswers.Share waiting;
     private long readyBytes;
+    /** Answers that filled the transport's buffer. They count as {@link #waiting} until it has room again. */
+    private long bufferedBytes;
+
     private int unanswered;
     /** The next batch of calls was requested and has not arrived. */
     private boolean requested = true;
@@ -54,18 +58,24 @@ final class CallStream implements StreamObserver<CallBatch> {
     /**
      * @param calls starts a call; its answer has no id yet
      * @param executor sends answers that may be joined by others
+     * @param waiting is shared by all streams of the node
      */
     CallStream(
             Function<Call, CompletableFuture<Answer.Builder>> calls,
             Executor executor,
+            WaitingAnswers waiting,
             ServerCallStreamObserver<AnswerBatch> out) {
         this.calls = calls;
         this.executor = executor;
+        this.waiting = waiting.newShare();
         this.out = out;
         out.disableAutoRequest();
         out.setOnReadyThreshold(SEND_BUFFER_BYTES);
-        out.setOnReadyHandler(this::startSending);
-        out.setOnCancelHandler(this::cancel);
+        out.setOnReadyHandler(() -> {
+            settle(0);
+            startSending();
+        });
+        out.setOnCancelHandler(this::close);
         out.request(1);
     }
 
@@ -85,8 +95,12 @@ final class CallStream implements StreamObserver<CallBatch> {
     }
 
     private void answered(long id, Answer.Builder answer) {
-        Answer complete = waiting.add(answer.setId(id).build());
+        Answer built = answer.setId(id).build();
         synchronized (this) {
+            if (state == State.CLOSED) {
+                return;
+            }
+            Answer complete = waiting.add(built);
             ready.add(complete);
             readyBytes += complete.getSerializedSize();
         }
@@ -130,10 +144,25 @@ final class CallStream implements StreamObserver<CallBatch> {
     private boolean sendOne() {
         AnswerBatch batch = next();
         if (batch != null) {
-            out.onNext(batch);
-            requestMore();
+            try {
+                out.onNext(batch);
+            } finally {
+                settle(batch.getAnswersList().stream()
+                        .mapToLong(Answer::getSerializedSize)
+                        .sum());
+            }
         }
         return batch != null;
+    }
+
+    /** Notes answers that the transport has taken, and stops counting them if its buffer has room. */
+    private synchronized void settle(long sentBytes) {
+        bufferedBytes += sentBytes;
+        if (bufferedBytes > 0 && out.isReady()) {
+            waiting.remove(bufferedBytes);
+            bufferedBytes = 0;
+        }
+        requestMore();
     }
 
     /** Ends sending if nothing has become ready meanwhile. Returns whether it has ended. */
@@ -152,7 +181,6 @@ final class CallStream implements StreamObserver<CallBatch> {
         int bytes = 0;
         while (!ready.isEmpty() && (bytes == 0 || bytes + ready.peek().getSerializedSize() <= MAX_MESSAGE_BYTES)) {
             Answer answer = ready.poll();
-            waiting.remove(answer);
             bytes += answer.getSerializedSize();
             batch.addAnswers(answer);
         }
@@ -162,7 +190,9 @@ final class CallStream implements StreamObserver<CallBatch> {
     }
 
     private synchronized void requestMore() {
-        if (!requested && state == State.OPEN && unanswered < MAX_UNANSWERED && readyBytes < MAX_READY_BYTES) {
+        // Only its own sending resumes a stream, so one that has nothing to send must not stop.
+        boolean hasRoom = readyBytes < MAX_READY_BYTES && (readyBytes + bufferedBytes == 0 || waiting.hasRoom());
+        if (!requested && state == State.OPEN && unanswered < MAX_UNANSWERED && hasRoom) {
             requested = true;
             out.request(1);
         }
@@ -178,19 +208,20 @@ final class CallStream implements StreamObserver<CallBatch> {
 
     private synchronized void complete() {
         if (state == State.HALF_CLOSED && unanswered == 0 && !sending) {
-            state = State.CLOSED;
+            close();
             out.onCompleted();
         }
     }
 
     @Override
     public void onError(Throwable cause) {
-        cancel();
+        close();
     }
 
-    private synchronized void cancel() {
+    private synchronized void close() {
         state = State.CLOSED;
         ready.clear();
         readyBytes = 0;
+        waiting.remove(Long.MAX_VALUE);
     }
 }

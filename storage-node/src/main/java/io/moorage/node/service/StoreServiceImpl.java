@@ -18,6 +18,7 @@ import io.moorage.node.store.command.CommandValidator;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.CommandTraits;
 import io.moorage.protocol.Reasons;
+import io.moorage.protocol.WaitingAnswers;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AnswerBatch;
 import io.moorage.protocol.v1.Barrier;
@@ -74,6 +75,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
     private final Executor reads;
     private final Executor answers;
     private final FeedCalls feed;
+    private final WaitingAnswers waiting = new WaitingAnswers();
 
     /**
      * @param reads runs reads, which block until the log is applied
@@ -89,7 +91,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
 
     @Override
     public StreamObserver<CallBatch> converse(StreamObserver<AnswerBatch> observer) {
-        return new CallStream(this::start, answers, (ServerCallStreamObserver<AnswerBatch>) observer);
+        return new CallStream(this::start, answers, waiting, (ServerCallStreamObserver<AnswerBatch>) observer);
     }
 
     /** Returns the answer without its id. Fails with exceptions that {@link CallErrors} knows. */
