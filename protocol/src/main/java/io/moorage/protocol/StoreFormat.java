@@ -104,8 +104,11 @@ public final class StoreFormat {
     /** Replicated and restored entries keep their times and locks, and a standby can delete noncurrent versions. */
     public static final int TRUE_COPIES = 18;
 
+    /** The record of a long transaction's result leaves out the metadata of its entries. */
+    public static final int SHORT_RESULTS = 19;
+
     /** The newest format that this build supports. */
-    public static final int NEWEST = 18;
+    public static final int NEWEST = 19;
 
     private StoreFormat() {}
 }

@@ -1,5 +1,6 @@
 package io.moorage.node.store;
 
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Result;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +24,7 @@ final class EntryResults {
 
     void add(Result result) {
         if (result.hasTransact() && result.getSerializedSize() > bytesLeft) {
-            Result slim = Sessions.withoutLargeParts(result);
+            Result slim = Sessions.withoutLargeParts(result, StoreFormat.NEWEST);
             results.add(
                     slim.equals(result)
                             ? result

@@ -453,7 +453,7 @@ public final class GroupStore implements AutoCloseable {
             if (!command.hasRequest()) {
                 return context.apply(command).setVersion(context.version).build();
             }
-            Result replayed = sessions.replay(command.getRequest());
+            Result replayed = sessions.replay(context.transaction, command.getRequest());
             if (replayed != null) {
                 return replayed;
             }
@@ -471,7 +471,7 @@ public final class GroupStore implements AutoCloseable {
             Result kept = context.format() < StoreFormat.MIGRATION
                     ? result
                     : result.toBuilder().setVolumeId(command.getVolumeId()).build();
-            sessions.remember(context.transaction, command.getRequest(), kept, context.version);
+            sessions.remember(context.transaction, command.getRequest(), kept, context.version, context.format());
             if (context.format() >= StoreFormat.LARGE_SESSIONS) {
                 sessions.limitLargeSessions(context.transaction, command.getRequest());
             }

@@ -1,7 +1,6 @@
 package io.moorage.node.store;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
@@ -9,7 +8,9 @@ import io.moorage.node.kv.Transaction;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Failure;
@@ -38,7 +39,7 @@ import java.util.TreeMap;
  *
  * <p><b>Slots.</b> A result is stored under the lowest slot of its client that is free, and overwrites what was there. Each
  * request thus costs one record and no deletion. A record also holds the acknowledged number of its time, which tells after a
- * restart which of the older records are obsolete.
+ * restart which of the older records are obsolete. Only the slots are kept in memory: a retry is rare, and reads its record.
  */
 final class Sessions {
     /** Results of transactions up to this size are kept with all their values. */
@@ -52,8 +53,8 @@ final class Sessions {
 
     private record ClientId(long high, long low) {}
 
-    /** @param isWhole whether the result is known to lack nothing, which is not known after a restart */
-    private record StoredResult(int slot, Result result, boolean isWhole) {}
+    /** @param isWhole whether the record is known to lack nothing, which is not known after a restart */
+    private record StoredResult(int slot, long version, boolean isWhole) {}
 
     private final class Session {
         /** The client will not retry requests with lower numbers. */
@@ -77,7 +78,7 @@ final class Sessions {
             while (!results.isEmpty() && results.firstKey() < acknowledgedBelow) {
                 StoredResult obsolete = results.pollFirstEntry().getValue();
                 usedSlots.clear(obsolete.slot());
-                wholeResults.remove(obsolete.result().getVersion());
+                wholeResults.remove(obsolete.version());
             }
         }
     }
@@ -112,11 +113,11 @@ final class Sessions {
                 session.acknowledgedBelow = Math.max(session.acknowledgedBelow, value.getLong());
                 session.lastVersion = Math.max(session.lastVersion, value.getLong());
                 int slot = key.getInt();
-                session.put(sequence, new StoredResult(slot, Result.parseFrom(value), false));
+                session.put(
+                        sequence,
+                        new StoredResult(slot, resultOf(cursor.value()).getVersion(), false));
                 session.records = slot + 1;
             }
-        } catch (InvalidProtocolBufferException e) {
-            throw new Invariant.Violation("a session's record is damaged: " + e.getMessage());
         }
         last.acknowledgeBelow(last.acknowledgedBelow);
         sessions.clear();
@@ -134,10 +135,7 @@ final class Sessions {
         try (Cursor cursor = transaction.range(Family.SESSIONS, new byte[0], Keys.END)) {
             for (; cursor.valid(); cursor.next()) {
                 ByteBuffer value = ByteBuffer.wrap(cursor.value());
-                Result result = Invariant.parse(
-                        "a session's record",
-                        Result.parser(),
-                        Arrays.copyOfRange(value.array(), HEADER_BYTES, value.capacity()));
+                Result result = resultOf(value.array());
                 if (!result.hasVolumeId() || result.getVolumeId() == volume) {
                     Result redacted = Result.newBuilder()
                             .setVersion(result.getVersion())
@@ -162,20 +160,18 @@ final class Sessions {
      *
      * @throws Refusal OUTCOME_UNKNOWN if the request may have been applied, but its result is no longer kept
      */
-    Result replay(RequestId request) {
+    Result replay(KeyValueReader store, RequestId request) {
         Session session = sessions.get(new ClientId(request.getClientHigh(), request.getClientLow()));
         if (session != null) {
             StoredResult stored = session.results.get(request.getSequence());
             if (stored != null) {
-                Result whole = stored.isWhole()
-                        ? stored.result()
-                        : wholeResults.get(stored.result().getVersion());
-                return (whole == null ? stored.result() : whole)
-                        .toBuilder()
-                                .clearVolumeId()
-                                .setReplayed(true)
-                                .setWhole(whole != null && whole.hasTransact())
-                                .build();
+                Result whole = wholeResults.get(stored.version());
+                Result result = whole == null ? read(store, request, stored.slot()) : whole;
+                return result.toBuilder()
+                        .clearVolumeId()
+                        .setReplayed(true)
+                        .setWhole((whole != null || stored.isWhole()) && result.hasTransact())
+                        .build();
             }
         }
         boolean forgotten = session == null
@@ -187,6 +183,21 @@ final class Sessions {
         return null;
     }
 
+    private static Result read(KeyValueReader store, RequestId request, int slot) {
+        byte[] record = store.get(Family.SESSIONS, Keys.session(request.getClientHigh(), request.getClientLow(), slot));
+        Invariant.check(
+                record != null && ByteBuffer.wrap(record).getLong() == request.getSequence(),
+                "slot %d of a session lacks the record of request %d",
+                slot,
+                request.getSequence());
+        return resultOf(record);
+    }
+
+    private static Result resultOf(byte[] record) {
+        return Invariant.parse(
+                "a session's record", Result.parser(), Arrays.copyOfRange(record, HEADER_BYTES, record.length));
+    }
+
     private static Refusal outcomeUnknown() {
         return Refusal.of(
                 ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN,
@@ -194,7 +205,7 @@ final class Sessions {
     }
 
     /** Keeps a result until the client acknowledges it. Its large parts are only in {@link WholeResults}. */
-    void remember(Transaction transaction, RequestId request, Result result, long version) {
+    void remember(Transaction transaction, RequestId request, Result result, long version, int format) {
         ClientId client = new ClientId(request.getClientHigh(), request.getClientLow());
         Session known = sessions.remove(client);
         Session session = known == null ? new Session() : known;
@@ -204,10 +215,10 @@ final class Sessions {
         if (session.results.size() >= StoreLimits.MAX_RESULTS_PER_SESSION) {
             session.acknowledgeBelow(Math.min(session.results.firstKey() + 1, request.getSequence()));
         }
-        Result slim = withoutLargeParts(result);
+        Result slim = withoutLargeParts(result, format);
         int slot = session.usedSlots.nextClearBit(0);
         boolean isWhole = slim.equals(result);
-        session.put(request.getSequence(), new StoredResult(slot, slim, isWhole));
+        session.put(request.getSequence(), new StoredResult(slot, result.getVersion(), isWhole));
         if (!isWhole && !result.hasMount()) {
             wholeResults.add(result);
         }
@@ -279,7 +290,8 @@ final class Sessions {
                 .array();
     }
 
-    static Result withoutLargeParts(Result result) {
+    /** @param format of the store; what is left out is replicated state */
+    static Result withoutLargeParts(Result result, int format) {
         if (result.hasMount()) {
             return result.getSerializedSize() <= MAX_WHOLE_RESULT_BYTES ? result : withoutExtendedAttributes(result);
         }
@@ -287,7 +299,7 @@ final class Sessions {
             return result.getSerializedSize() <= MAX_WHOLE_RESULT_BYTES
                     ? result
                     : result.toBuilder()
-                            .setTransact(withoutValues(result.getTransact()))
+                            .setTransact(withoutValues(result.getTransact(), format))
                             .build();
         }
         if (result.hasTree() && result.getTree().getEntry().getAttributesCount() > 0) {
@@ -324,15 +336,15 @@ final class Sessions {
         return slim.build();
     }
 
-    private static TransactResult withoutValues(TransactResult transact) {
+    private static TransactResult withoutValues(TransactResult transact, int format) {
         TransactResult.Builder slim = transact.toBuilder().clearResults();
         for (KvResult each : transact.getResultsList()) {
             KvResult.Builder result = each.toBuilder();
             if (each.hasEntry()) {
-                result.setEntry(withoutValue(each.getEntry()));
+                result.setEntry(withoutValue(each.getEntry(), format));
             }
             if (each.hasPrevious()) {
-                result.setPrevious(withoutValue(each.getPrevious()));
+                result.setPrevious(withoutValue(each.getPrevious(), format));
             }
             if (each.getEntriesCount() > 0) {
                 result.clearEntries().setTruncated(true);
@@ -342,9 +354,16 @@ final class Sessions {
         return slim.build();
     }
 
-    private static KeyValue withoutValue(KeyValue value) {
+    private static KeyValue withoutValue(KeyValue value, int format) {
         KeyValue.Builder slim = value.toBuilder();
-        slim.getEntryBuilder().clearAttributes();
+        Entry.Builder entry = slim.getEntryBuilder().clearAttributes();
+        if (format >= StoreFormat.SHORT_RESULTS) {
+            // A request of a few bytes for each key could otherwise leave a record of megabytes.
+            entry.clearMetadata().clearDigests();
+            if (entry.hasPosix()) {
+                entry.getPosixBuilder().clearAttributes();
+            }
+        }
         return value.getValue().isEmpty()
                 ? slim.build()
                 : slim.setValue(ByteString.EMPTY).setValueOmitted(true).build();

@@ -7,6 +7,7 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.kv.Transaction;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.KeyValue;
@@ -44,8 +45,12 @@ class SessionsProperties {
             String expected = sequence < acknowledged[client]
                     ? "unknown"
                     : known.containsKey(sequence) ? "version " + known.get(sequence) : "new";
-            assertThat(replay(straight, request)).as("seed %d", seed).isEqualTo(expected);
-            assertThat(replay(restarted, request)).as("seed %d", seed).isEqualTo(expected);
+            assertThat(replay(straight, straightStore, request))
+                    .as("seed %d", seed)
+                    .isEqualTo(expected);
+            assertThat(replay(restarted, restartedStore, request))
+                    .as("seed %d", seed)
+                    .isEqualTo(expected);
             if (expected.equals("new")) {
                 remember(straight, straightStore, request, version);
                 remember(restarted, restartedStore, request, version);
@@ -74,8 +79,8 @@ class SessionsProperties {
         MemoryKeyValueStore store = new MemoryKeyValueStore();
         Sessions sessions = withResultsFrom(1, store);
         for (Sessions each : List.of(sessions, Sessions.load(store))) {
-            assertThat(replay(each, request(1, 1, 1))).isEqualTo("unknown");
-            assertThat(replay(each, request(1, 2, 1))).isEqualTo("version 2");
+            assertThat(replay(each, store, request(1, 1, 1))).isEqualTo("unknown");
+            assertThat(replay(each, store, request(1, 2, 1))).isEqualTo("version 2");
         }
         assertThat(GroupStoreProperties.dump(store).get(Family.SESSIONS)).hasSize(StoreLimits.MAX_RESULTS_PER_SESSION);
     }
@@ -86,8 +91,8 @@ class SessionsProperties {
         Sessions sessions = withResultsFrom(2, store);
         remember(sessions, store, request(1, 1, 1), 10_000);
         for (Sessions each : List.of(sessions, Sessions.load(store))) {
-            assertThat(replay(each, request(1, 1, 1))).isEqualTo("version 10000");
-            assertThat(replay(each, request(1, 2, 1))).isEqualTo("version 2");
+            assertThat(replay(each, store, request(1, 1, 1))).isEqualTo("version 10000");
+            assertThat(replay(each, store, request(1, 2, 1))).isEqualTo("version 2");
         }
     }
 
@@ -103,14 +108,14 @@ class SessionsProperties {
             remember(restarted, restartedStore, request(client, 1, 1), version);
         }
         // A retry writes nothing, so it must not count as use: a restarted replica would not know of it.
-        assertThat(replay(straight, request(0, 1, 1))).isEqualTo("version 1");
-        assertThat(replay(restarted, request(0, 1, 1))).isEqualTo("version 1");
+        assertThat(replay(straight, straightStore, request(0, 1, 1))).isEqualTo("version 1");
+        assertThat(replay(restarted, restartedStore, request(0, 1, 1))).isEqualTo("version 1");
         restarted = Sessions.load(restartedStore);
         RequestId one = request(StoreLimits.MAX_SESSIONS, 1, 1);
         remember(straight, straightStore, one, version);
         remember(restarted, restartedStore, one, version);
-        assertThat(replay(straight, request(0, 1, 1))).isEqualTo("new");
-        assertThat(replay(straight, request(1, 1, 1))).isEqualTo("version 2");
+        assertThat(replay(straight, straightStore, request(0, 1, 1))).isEqualTo("new");
+        assertThat(replay(straight, straightStore, request(1, 1, 1))).isEqualTo("version 2");
         assertThat(GroupStoreProperties.dump(restartedStore)).isEqualTo(GroupStoreProperties.dump(straightStore));
     }
 
@@ -126,11 +131,11 @@ class SessionsProperties {
             }
         }
         for (Sessions each : List.of(sessions, Sessions.load(store))) {
-            assertThat(replay(each, request(0, 1, 1))).isEqualTo("version 1");
-            assertThat(replay(each, request(1, 1, 1))).isEqualTo("unknown");
-            assertThat(replay(each, request(1, 16, 1))).isEqualTo("unknown");
-            assertThat(replay(each, request(1, 17, 17))).isEqualTo("new");
-            assertThat(replay(each, request(2, 1, 1))).isEqualTo("version 18");
+            assertThat(replay(each, store, request(0, 1, 1))).isEqualTo("version 1");
+            assertThat(replay(each, store, request(1, 1, 1))).isEqualTo("unknown");
+            assertThat(replay(each, store, request(1, 16, 1))).isEqualTo("unknown");
+            assertThat(replay(each, store, request(1, 17, 17))).isEqualTo("new");
+            assertThat(replay(each, store, request(2, 1, 1))).isEqualTo("version 18");
         }
     }
 
@@ -146,14 +151,14 @@ class SessionsProperties {
     private static void remember(Sessions sessions, MemoryKeyValueStore store, RequestId request, long version) {
         Transaction transaction = new Transaction(store);
         sessions.remember(
-                transaction, request, Result.newBuilder().setVersion(version).build(), version);
+                transaction, request, Result.newBuilder().setVersion(version).build(), version, StoreFormat.NEWEST);
         sessions.limitLargeSessions(transaction, request);
         store.write(List.of(), transaction.mutations());
     }
 
-    private static String replay(Sessions sessions, RequestId request) {
+    private static String replay(Sessions sessions, MemoryKeyValueStore store, RequestId request) {
         try {
-            Result result = sessions.replay(request);
+            Result result = sessions.replay(store, request);
             return result == null ? "new" : "version " + result.getVersion();
         } catch (Refusal refusal) {
             assertThat(refusal.failure().getCode()).isEqualTo(ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN);
@@ -185,9 +190,10 @@ class SessionsProperties {
                     transaction,
                     request(client, 1, 1),
                     Result.newBuilder().setVersion(client).setTransact(large).build(),
-                    client);
+                    client,
+                    StoreFormat.NEWEST);
         }
-        assertThat(sessions.replay(request(1, 1, 1)).getWhole()).isFalse();
+        assertThat(sessions.replay(transaction, request(1, 1, 1)).getWhole()).isFalse();
         // Acknowledged results make room, so a busy client does not evict the others.
         for (int sequence = 2; sequence < 100; sequence++) {
             sessions.remember(
@@ -197,13 +203,14 @@ class SessionsProperties {
                             .setVersion(100L + sequence)
                             .setTransact(large)
                             .build(),
-                    100L + sequence);
+                    100L + sequence,
+                    StoreFormat.NEWEST);
         }
-        Result kept = sessions.replay(request(2, 1, 1));
+        Result kept = sessions.replay(transaction, request(2, 1, 1));
         assertThat(kept.getWhole()).isTrue();
         assertThat(kept.getTransact()).isEqualTo(large);
         store.write(List.of(), transaction.mutations());
-        Result afterRestart = Sessions.load(store).replay(request(2, 1, 1));
+        Result afterRestart = Sessions.load(store).replay(store, request(2, 1, 1));
         assertThat(afterRestart.getWhole()).isFalse();
         assertThat(afterRestart.getTransact().getResults(0).getPrevious().getValueOmitted())
                 .isTrue();

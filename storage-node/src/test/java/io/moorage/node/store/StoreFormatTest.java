@@ -63,7 +63,8 @@ class StoreFormatTest {
         "15, 2115132335496632359",
         "16, -7734514705786967851",
         "17, 6434207184036095209",
-        "18, 5306064047945428112"
+        "18, 5306064047945428112",
+        "19, 154332089305413747"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -87,7 +88,8 @@ class StoreFormatTest {
         "15, 8443927143530348734",
         "16, 8443927143530348734",
         "17, -2715835637339532611",
-        "18, -3665216812074396519"
+        "18, -3665216812074396519",
+        "19, -3665216812074396519"
     })
     void mountableVolumesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 8; seed++) {
@@ -108,7 +110,8 @@ class StoreFormatTest {
         "15, -2795071555869681331",
         "16, -2795071555869681331",
         "17, 105059022421640806",
-        "18, 5519570489968419620"
+        "18, 5519570489968419620",
+        "19, 5519570489968419620"
     })
     void volumesWithRulesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 20; seed++) {
