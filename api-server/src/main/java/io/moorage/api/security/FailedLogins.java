@@ -3,7 +3,7 @@ package io.moorage.api.security;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.moorage.api.users.Users.AccessKey;
-import io.moorage.crds.GeneratedKeys;
+import io.moorage.protocol.GeneratedKeys;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 

@@ -11,7 +11,7 @@ import io.moorage.api.s3.http.S3Address;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.users.Users.AccessKey;
-import io.moorage.crds.GeneratedKeys;
+import io.moorage.protocol.GeneratedKeys;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.PercentCoding;
 import java.time.Instant;

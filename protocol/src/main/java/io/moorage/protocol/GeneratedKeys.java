@@ -1,4 +1,4 @@
-package io.moorage.crds;
+package io.moorage.protocol;
 
 import java.security.SecureRandom;
 import java.util.Base64;
