@@ -1,5 +1,6 @@
 package io.moorage.node.raft.ratis;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.moorage.node.rpc.CallException;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.ErrorCode;
@@ -8,6 +9,7 @@ import java.io.IOException;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -29,6 +31,7 @@ import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.util.IOUtils;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -108,10 +111,17 @@ public final class RatisClient {
         }
     }
 
-    /** Opens the log that is on disk. */
+    /**
+     * Opens the log that is on disk. An interrupt does not end the wait: Ratis would continue on its own thread while the caller discards
+     * the replica, and would then keep the lock of the log.
+     */
     public RaftClientReply addGroup(RaftGroup group) throws IOException {
-        return server.groupManagement(
-                GroupManagementRequest.newAdd(clientId, server.getId(), callIds.incrementAndGet(), group, false));
+        try {
+            return Uninterruptibles.getUninterruptibly(server.groupManagementAsync(
+                    GroupManagementRequest.newAdd(clientId, server.getId(), callIds.incrementAndGet(), group, false)));
+        } catch (ExecutionException e) {
+            throw IOUtils.toIOException(e);
+        }
     }
 
     public RaftClientReply removeGroup(UUID group, boolean deleteLog) throws IOException {
