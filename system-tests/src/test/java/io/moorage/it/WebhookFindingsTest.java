@@ -22,14 +22,17 @@ import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.testkit.DiskDamage;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,6 +43,12 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.ShrinkingMode;
+import net.jqwik.api.constraints.LongRange;
+import net.jqwik.api.lifecycle.AfterTry;
+import net.jqwik.api.lifecycle.BeforeTry;
 import org.awaitility.core.ThrowingRunnable;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
@@ -114,9 +123,23 @@ class WebhookFindingsTest {
         await(what).atMost(Duration.ofMinutes(2)).untilAsserted(assertion);
     }
 
-    @Test
-    void aWebhookIsAFindingExactlyWhileItHasStopped() throws Exception {
-        long seed = Long.getLong("moorage.test.seed", 94);
+    /** jqwik runs neither the extensions nor the life cycle methods of Jupiter. */
+    @BeforeTry
+    void startTry() throws Exception {
+        directory = Files.createTempDirectory("webhook-findings");
+        refusing.clear();
+        waiting.clear();
+        start();
+    }
+
+    @AfterTry
+    void stopTry() throws IOException {
+        stop();
+        DiskDamage.deleteTree(directory);
+    }
+
+    @Property(seed = "1", shrinking = ShrinkingMode.OFF)
+    void aWebhookIsAFindingExactlyWhileItHasStopped(@ForAll @LongRange(min = 94, max = 94) long seed) throws Exception {
         Random random = new Random(seed);
         Set<String> withoutRight = ConcurrentHashMap.newKeySet();
         for (String name : NAMES) {

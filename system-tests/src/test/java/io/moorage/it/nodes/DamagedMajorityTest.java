@@ -16,6 +16,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.DamagedReplicas;
+import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Append;
@@ -30,7 +31,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
@@ -133,14 +133,25 @@ class DamagedMajorityTest {
 
     /** Recovers the group as the status says, and waits until it has three healthy members again. */
     private VolumeStore followAdvice() throws IOException {
-        String advice = await().atMost(LIMIT)
+        ClusterSnapshot status = await().atMost(LIMIT)
                 .until(
-                        () -> snapshot().group(group).flatMap(found -> new DamagedReplicas(found).advice()),
-                        Optional::isPresent)
-                .orElseThrow();
+                        this::snapshot,
+                        seen -> seen.group(group)
+                                .flatMap(found -> new DamagedReplicas(found).advice())
+                                .isPresent());
+        DamagedReplicas damaged = new DamagedReplicas(status.group(group).orElseThrow());
+        String advice = damaged.advice().orElseThrow();
         Set<String> lost = Set.of(advice.replaceAll(".*--lost ([^`]+)`.*", "$1").split(",", -1));
-        assertThat(lost).hasSize(2);
-        GroupRecovery plan = GroupRecovery.plan(snapshot(), group, lost);
+        GroupRecovery plan = GroupRecovery.plan(status, group, lost);
+        assertThat(plan.excluded()).hasSize(2);
+        // The last replica keeps running if the others stop before it learns that the command is committed. It is then
+        // not named as lost.
+        assertThat(lost)
+                .as(advice)
+                .containsExactlyInAnyOrderElementsOf(plan.excluded().stream()
+                        .filter(member -> damaged.log(member).isPresent())
+                        .map(Members::nameOf)
+                        .toList());
         GroupId successor = cluster.client().admin().recoverGroup(plan.survivorAddress(), group, plan.excluded());
         try (Healer healer = new Healer(cluster.client())) {
             await().atMost(LIMIT).until(() -> isHealthy(successor));

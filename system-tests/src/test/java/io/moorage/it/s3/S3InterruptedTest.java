@@ -7,7 +7,6 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.it.S3Fixture;
-import io.moorage.protocol.ProcessSize;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -34,6 +33,9 @@ import software.amazon.awssdk.services.s3.S3Client;
 class S3InterruptedTest {
     private static final String BUCKET = "interrupted";
     private static final int SIZE = 12 << 20;
+    /** The largest heap has room for 128 documents of 8 MiB. */
+    private static final int MAX_DOCUMENTS = 160;
+
     private static S3Client s3;
     private static long expected;
 
@@ -104,28 +106,35 @@ class S3InterruptedTest {
         }
     }
 
-    /** DeleteObjects has documents of up to 8 MiB; all requests together may hold a sixth of the heap. */
+    /**
+     * DeleteObjects has documents of up to 8 MiB; all requests together may hold a sixth of the heap. The server may be another process
+     * with another heap, so the test adds documents until it refuses.
+     */
     @Test
     void documentsThatDoNotEndCannotFillTheMemory() throws Exception {
         String path = "/" + BUCKET + "?delete";
         byte[] large = new byte[8 << 20];
+        byte[] largeHead = head("POST", path, large);
         byte[] small = "<Delete><Object><Key>absent</Key></Object></Delete>".getBytes(StandardCharsets.UTF_8);
         List<Socket> open = new ArrayList<>();
         try {
-            for (int i = 0; i < ProcessSize.heldBytes(Runtime.getRuntime().maxMemory()) / large.length; i++) {
-                sendAllButTheLastByte(path, large, open);
-            }
-            await().atMost(Duration.ofSeconds(60))
-                    .ignoreException(SocketException.class)
-                    .untilAsserted(() -> {
-                        SignedHttp.Answer refused = alice.send("POST", path, small, Map.of());
-                        if (refused.status() == 200) {
-                            // This request may have taken the room for the end of a large one, which was then refused.
-                            sendAllButTheLastByte(path, large, open);
-                        }
-                        assertThat(refused.status() + refused.code()).isEqualTo("503SlowDown");
-                        assertThat(refused.header("Retry-After")).isEqualTo("1");
-                    });
+            SignedHttp.Answer answer;
+            do {
+                assertThat(open)
+                        .as("documents that were sent without a refusal")
+                        .hasSizeLessThan(MAX_DOCUMENTS);
+                Socket socket = new Socket("127.0.0.1", S3Fixture.port());
+                open.add(socket);
+                write(socket, largeHead, largeHead.length);
+                write(socket, large, large.length - MAX_DOCUMENTS - 1);
+                for (Socket each : open) {
+                    // The server would close an idle connection, and free its memory.
+                    write(each, large, 1);
+                }
+                answer = alice.send("POST", path, small, Map.of());
+            } while (answer.status() == 200);
+            assertThat(answer.status() + answer.code()).isEqualTo("503SlowDown");
+            assertThat(answer.header("Retry-After")).isEqualTo("1");
         } finally {
             for (Socket socket : open) {
                 socket.close();
@@ -135,11 +144,12 @@ class S3InterruptedTest {
                 .until(() -> alice.send("POST", path, small, Map.of()).status() == 200);
     }
 
-    private void sendAllButTheLastByte(String path, byte[] document, List<Socket> open) throws IOException {
-        Socket socket = new Socket("127.0.0.1", S3Fixture.port());
-        open.add(socket);
-        socket.getOutputStream().write(head("POST", path, document));
-        socket.getOutputStream().write(document, 0, document.length - 1);
+    private static void write(Socket socket, byte[] bytes, int length) throws IOException {
+        try {
+            socket.getOutputStream().write(bytes, 0, length);
+        } catch (SocketException e) {
+            // The server has refused this document, perhaps because a small one had taken the room for its end.
+        }
     }
 
     /** The request line and the headers of a signed request. */

@@ -140,6 +140,7 @@ final class SdkDataTrials {
         trials.read(api -> api.files(volume).inSnapshot("missing").find("d/long"));
         trials.read(api -> api.files(volume).at(Instant.EPOCH).find("d/long"));
         trials.read(api -> api.files(volume).list("d").toList());
+        trials.read(api -> api.files(volume).listVisible("d", () -> {}).toList());
         trials.read(api -> api.files(volume).listAll("").toList());
         trials.read(api -> api.files(volume).page(new FilesClient.Query("", true, true, "", 1)));
         Path target = localFile("old");

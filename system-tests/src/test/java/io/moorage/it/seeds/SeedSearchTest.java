@@ -31,6 +31,8 @@ class SeedSearchTest {
             "it counts the calls of a fixed workload",
             "DamageSweepIT.java",
             "bench/damage.sh runs its rounds",
+            "FailedAllocationTest.java",
+            "it makes fixed calls, and runs no random workload",
             "S3EncryptionTest.java",
             "its seeds only fill files",
             "ExtentStoreTest.java",
