@@ -59,12 +59,14 @@
     <test.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m</test.jvm>
     <!-- Tests of clusters wait for half of their time, so two cores have room for three. -->
     <test.forks>3</test.forks>
+    <!-- Each *IT starts a local cluster of several processes, and waits for it for about half of its time. -->
+    <test.clusterForks>2</test.clusterForks>
     <!-- Each test class logs to a file in target/surefire-reports. FailureLogs, in test.shared, names that file if a test fails. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <test.shared>${maven.multiModuleProjectDirectory}/test-kit/src/shared</test.shared>
     <!-- Whether Maven prints only the totals of each module, and not two lines for each class. -->
     <test.onlyTotals>true</test.onlyTotals>
-    <!-- Runs the tests that the profile "drills" repeats as users run Moorage. CI names a java of the image's version. -->
+    <!-- Runs the tests that the profile "repeats" runs once more, as users run Moorage. CI names a java of the image's version. -->
     <test.imageJava>${java.home}/bin/java</test.imageJava>
     <!-- ./mvnw verify runs these tests, except for the slow ones and the drills. -->
     <test.quick>**/*Test.java</test.quick>
@@ -640,8 +642,7 @@
             <excludes>
               <exclude>**/*IT.java</exclude>
             </excludes>
-            <!-- Each of them starts a local cluster, which needs both cores. -->
-            <forkCount>1</forkCount>
+            <forkCount>${test.clusterForks}</forkCount>
             <argLine>${test.jvm} ${test.jvm.options}</argLine>
             <properties>
               <configurationParameters>

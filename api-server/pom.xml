@@ -111,7 +111,7 @@
 
   <profiles>
     <profile>
-      <id>drills</id>
+      <id>repeats</id>
       <build>
         <plugins>
           <plugin>

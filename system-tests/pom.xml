@@ -73,6 +73,8 @@
     <test.uncompiled>**/journeys/**</test.uncompiled>
     <!-- All tests are slow except these, which try REST, S3 and the Java client on a real cluster. -->
     <test.quick>**/RestTest.java, **/S3ObjectsTest.java, **/SdkTest.java</test.quick>
+    <!-- These tests wait for more than half of their time, and no other module's tests run beside them. -->
+    <test.forks>4</test.forks>
   </properties>
 
   <build>
@@ -130,7 +132,7 @@
       </build>
     </profile>
     <profile>
-      <id>drills</id>
+      <id>repeats</id>
       <build>
         <plugins>
           <plugin>
@@ -147,6 +149,7 @@
                   <test>S3CopyOfReplacedTest,S3ErrorsTest,S3InterruptedTest,S3MinioTest,S3MultipartTest,S3ObjectsTest,S3OptionsTest,S3RequestsTest,S3ToolsTest</test>
                   <reportNameSuffix>serve</reportNameSuffix>
                   <jvm>${test.imageJava}</jvm>
+                  <forkCount>1</forkCount>
                   <systemPropertyVariables>
                     <moorage.test.serve>true</moorage.test.serve>
                     <moorage.test.nginx>true</moorage.test.nginx>
