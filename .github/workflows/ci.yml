@@ -1,3 +1,4 @@
+# A push runs all tests except those of .ci/night-tests, the fuzzers and the repeats behind nginx. The night runs those too.
 name: CI
 on:
   push:
