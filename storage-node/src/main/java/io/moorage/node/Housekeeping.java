@@ -222,7 +222,7 @@ final class Housekeeping implements AutoCloseable {
         try (FreeingPace.Round round = pace.begin(rates.values())) {
             forEachReplica(replica -> {
                 int limit = round.limit(rates.getOrDefault(replica, 0.0));
-                replica.maintain(isAuditDue, records, isScarce, limit, round::endStep);
+                replica.maintain(isAuditDue, records, raft.isStateCurrent(replica.group()), isScarce, limit, round::endStep);
             });
         }
     }

@@ -343,6 +343,16 @@ public final class RaftHost implements AutoCloseable {
         return groups.division(group).getInfo().isLeader();
     }
 
+    /**
+     * Whether the group has a leader, and this node's state has reached that leader's term. Otherwise the state may lack acknowledged
+     * writes for any length of time, although its log has them.
+     */
+    public boolean isStateCurrent(UUID group) {
+        DivisionInfo info = groups.division(group).getInfo();
+        return info.getLeaderId() != null
+                && groups.replica(group).store().position().term() == info.getCurrentTerm();
+    }
+
     public long term(UUID group) {
         return groups.division(group).getInfo().getCurrentTerm();
     }

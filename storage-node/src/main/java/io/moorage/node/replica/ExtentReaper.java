@@ -202,12 +202,13 @@ final class ExtentReaper {
     /**
      * Offers the extents that are due, and forgets them. After a start, the state first gets a grace to catch up. For one thread at a time.
      *
+     * @param isStateCurrent if not, unreferenced extents stay: log entries that the state lacks may refer to them
      * @param endStep called after each extent; it may pause
      * @param version of the present state
      * @param limit most extents of each kind
      * @return whether it has met that limit
      */
-    boolean reap(boolean spaceIsScarce, Runnable endStep, LongSupplier version, int limit, Freeing freeing)
+    boolean reap(boolean isStateCurrent, boolean spaceIsScarce, Runnable endStep, LongSupplier version, int limit, Freeing freeing)
             throws IOException {
         long nowMs = nowMs();
         long graceMs = options.readerGrace().toMillis();
@@ -217,7 +218,7 @@ final class ExtentReaper {
             hasMore =
                     reap(RELEASED, nowMs - (spaceIsScarce ? shortGraceMs : graceMs), endStep, version, limit, freeing);
         }
-        if (nowMs - startMs >= graceMs) {
+        if (isStateCurrent && nowMs - startMs >= graceMs) {
             hasMore |= reap(UNREFERENCED, nowMs, endStep, version, limit, freeing);
         }
         return hasMore;

@@ -433,15 +433,16 @@ public final class Replica {
      *
      * @param beginsAudit begin to compare all extents with the state, after the audit that is under way
      * @param auditRecords how far an audit advances in this call
+     * @param isStateCurrent if not, only released extents are freed: log entries that the state lacks may refer to the others
      * @param spaceIsScarce free released extents after a shorter grace, and give back all of their space
      * @param limit how many released extents it may free, and how many others
      * @param endStep called after each extent; it may pause
      */
-    public void maintain(boolean beginsAudit, int auditRecords, boolean spaceIsScarce, int limit, Runnable endStep)
+    public void maintain(boolean beginsAudit, int auditRecords, boolean isStateCurrent, boolean spaceIsScarce, int limit, Runnable endStep)
             throws IOException {
         if (lifecycle.isWorking()) {
             stateDirectory.copyManifest();
-            reconciler.maintain(beginsAudit, auditRecords, spaceIsScarce, limit, endStep);
+            reconciler.maintain(beginsAudit, auditRecords, isStateCurrent, spaceIsScarce, limit, endStep);
         }
     }
 

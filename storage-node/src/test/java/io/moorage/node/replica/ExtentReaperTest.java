@@ -40,7 +40,7 @@ class ExtentReaperTest {
 
     private List<ExtentKey> takeDue(boolean spaceIsScarce) throws IOException {
         List<ExtentKey> due = new ArrayList<>();
-        reaper.reap(spaceIsScarce, () -> {}, () -> 10, Integer.MAX_VALUE, due::add);
+        reaper.reap(true, spaceIsScarce, () -> {}, () -> 10, Integer.MAX_VALUE, due::add);
         return due;
     }
 
@@ -157,9 +157,9 @@ class ExtentReaperTest {
         pass(Duration.ofMinutes(10));
         List<ExtentKey> due = new ArrayList<>();
 
-        assertThat(reaper.reap(false, () -> {}, () -> 10, 2500, due::add)).isTrue();
+        assertThat(reaper.reap(true, false, () -> {}, () -> 10, 2500, due::add)).isTrue();
         assertThat(due).hasSize(2500).isSorted().startsWith(new ExtentKey(1, 2, 501));
-        assertThat(reaper.reap(false, () -> {}, () -> 10, 2500, due::add)).isFalse();
+        assertThat(reaper.reap(true, false, () -> {}, () -> 10, 2500, due::add)).isFalse();
         assertThat(due).hasSize(3000).doesNotHaveDuplicates();
     }
 

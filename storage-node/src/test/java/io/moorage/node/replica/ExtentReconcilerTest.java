@@ -315,7 +315,7 @@ class ExtentReconcilerTest {
     }
 
     private void maintain(boolean beginsAudit) throws IOException {
-        reconciler.maintain(beginsAudit, 100, false, FreeingPace.MAX_LIMIT, () -> {});
+        reconciler.maintain(beginsAudit, 100, true, false, FreeingPace.MAX_LIMIT, () -> {});
         runTasks();
     }
 

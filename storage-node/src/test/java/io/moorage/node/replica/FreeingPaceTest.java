@@ -193,7 +193,7 @@ class FreeingPaceTest {
         try (FreeingPace.Round round = pace.begin(rates)) {
             for (int i = 0; i < reapers.size(); i++) {
                 List<ExtentKey> holes = new ArrayList<>();
-                reapers.get(i).reap(isScarce, round::endStep, () -> 1, round.limit(rates.get(i)), key -> {
+                reapers.get(i).reap(true, isScarce, round::endStep, () -> 1, round.limit(rates.get(i)), key -> {
                     shortestWait = Math.min(shortestWait, nanos - key.high());
                     freedBySecond.merge(nanos / SECOND, 1, Integer::sum);
                     holes.add(key);

@@ -127,6 +127,7 @@ final class ModelReplica {
         unchecked(() -> reconciler.maintain(
                 isAuditDue,
                 AUDIT_RECORDS,
+                true,
                 node.disk.freeBytes() < 2 * ModelNode.RESERVE_BYTES,
                 FreeingPace.MAX_LIMIT,
                 () -> {}));

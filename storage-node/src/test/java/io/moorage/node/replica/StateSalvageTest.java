@@ -80,7 +80,7 @@ class StateSalvageTest {
         reaper.unreferenced(OF_NEW_OWNER, extents.find(OF_NEW_OWNER).orElseThrow(), 0);
         nanos[0] = time.toNanos();
         List<ExtentKey> freed = new ArrayList<>();
-        reaper.reap(false, () -> {}, () -> 1, 10, freed::add);
+        reaper.reap(true, false, () -> {}, () -> 1, 10, freed::add);
         return freed;
     }
 }
