@@ -25,6 +25,11 @@ public record LogEnd(long term, long index) implements Comparable<LogEnd> {
                 : new LogEnd(replica.getLastLogTerm(), replica.getLastLogIndex());
     }
 
+    /** Whether a replica has no entry at all. Its indexes of commit and state do not show that: a kill can set them back to 0. */
+    public static boolean isEmpty(ReplicaInfo replica) {
+        return of(replica).equals(NONE) && replica.getCommitIndex() == 0 && replica.getAppliedIndex() == 0;
+    }
+
     /** Returns the last entry up to which a replica is not known to lack anything. */
     public static LogEnd ofIntactPart(ReplicaInfo replica) {
         ClosedLog closed = replica.getClosedLog();

@@ -19,6 +19,7 @@ import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaState;
+import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.Healer;
 import io.moorage.testkit.InProcessCluster;
 import io.moorage.testkit.TestFiles;
@@ -138,6 +139,25 @@ class GroupRecoveryTest {
         cluster.stop(1);
         cluster.start(1);
         assertThat(cluster.replica(1, group)).isEmpty();
+    }
+
+    @Test
+    void survivorOfAPowerCutKeepsItsExtentsAndContinuesFromItsLog() throws Exception {
+        cluster.awaitApplied(group, 0);
+        List.of(0, 1, 2).forEach(cluster::stop);
+        // A kill before the first snapshot leaves an empty state, and all writes in the log.
+        DiskDamage.deleteTree(cluster.directory(0, group).resolve("state"));
+        // The power returns when the extents are old enough to be freed.
+        cluster.setClock(0, Duration.ofDays(2));
+        cluster.configure(0, "MOORAGE_EXTENTS_READER_GRACE", "1s");
+        cluster.start(0);
+        await().during(Duration.ofSeconds(8))
+                .atMost(LIMIT)
+                .until(() -> cluster.replica(0, group).orElseThrow().getAppliedIndex() == 0);
+
+        assertThat(GroupRecovery.plan(snapshot(), group, LOST).losses())
+                .anyMatch(loss -> loss.contains("applies the rest of its log"));
+        assertAllFilesAreThere(cluster.client().store(withGroup(recover())));
     }
 
     private ClusterSnapshot snapshot() {

@@ -33,6 +33,8 @@ import java.util.stream.Stream;
  * @param lastLogIndex index at the end of the survivor's log; later entries are lost even if they were acknowledged
  * @param commitIndex last entry that the survivor knows to be committed; the entries after it in its log take effect,
  *     too
+ * @param isStateBehind whether the survivor's log has entries that its state lacks, as after a kill. Only the state counts
+ *     extents, shards and volumes
  * @param missingExtents extents that the survivor's state refers to and it has no good copy of: these files cannot be
  *     read
  * @param completeShards in a striped group, the slots of which a member that answers has all shards
@@ -49,6 +51,7 @@ public record GroupRecovery(
         long lastLogTerm,
         long lastLogIndex,
         long commitIndex,
+        boolean isStateBehind,
         long missingExtents,
         int completeShards,
         long volumes,
@@ -74,12 +77,18 @@ public record GroupRecovery(
             losses.add("up to " + (lastLogIndex - commitIndex) + " log entries behind index " + commitIndex
                     + " take effect, though some may never have been acknowledged");
         }
+        if (isStateBehind) {
+            losses.add(survivor + " applies the rest of its log when the group continues, and learns only then whether"
+                    + " it has the contents of all files; `moorage fsck` then names those that cannot be read");
+        }
         losses.addAll(choices);
         Optional<ErasureCode> code = ErasureCode.of(group);
         if (code.isPresent()) {
-            if (completeShards < code.get().data()) {
-                int incomplete = 1 + behind.size() - completeShards;
-                losses.add("reads need " + code.get().data() + " shards and " + completeShards + " survive"
+            // A member whose state is behind may not know its slot yet.
+            int surviving = isStateBehind ? 1 + behind.size() : completeShards;
+            if (surviving < code.get().data()) {
+                int incomplete = 1 + behind.size() - surviving;
+                losses.add("reads need " + code.get().data() + " shards and " + surviving + " survive"
                         + (incomplete > 0
                                 ? ", without " + incomplete + " on members that are still rebuilding theirs"
                                 : "")
@@ -157,6 +166,13 @@ public record GroupRecovery(
         String survivor = chooseSurvivor(damaged, lost);
         ReplicaInfo continues = group.replicas().get(survivor);
         LogEnd end = LogEnd.of(continues);
+        if (!continues.hasClosedLog() && LogEnd.isEmpty(continues)) {
+            throw unsafe(
+                    id,
+                    "the replica on " + survivor
+                            + " has never received a log entry: bring back the disk of another member");
+        }
+        boolean isStateBehind = !continues.hasClosedLog() && continues.getAppliedIndex() < end.index();
         List<String> others = DamagedReplicas.memberIdsOf(continues).stream()
                 .filter(member -> !member.equals(survivor))
                 .sorted()
@@ -170,9 +186,10 @@ public record GroupRecovery(
                 end.term(),
                 end.index(),
                 continues.hasClosedLog() ? end.index() : continues.getCommitIndex(),
+                isStateBehind,
                 continues.getMissingExtents(),
                 group.shards().map(GroupShards::countComplete).orElse(0),
-                continues.getVolumes(),
+                isStateBehind ? 0 : continues.getVolumes(),
                 continues.hasClosedLog(),
                 damaged.memberIds().stream()
                         .filter(member -> !member.equals(survivor)

@@ -146,6 +146,19 @@ class ManualChangesTest {
     }
 
     @Test
+    void recoveryJudgesAReplicaByItsLog() {
+        ReplicaInfo.Builder empty = ready(THREE).setCommitIndex(0).setAppliedIndex(0);
+        assertUnsafe(
+                () -> GroupRecovery.plan(new ClusterSnapshot(List.of(node("a", empty))), GROUP, Set.of("b", "c")),
+                "never received a log entry");
+
+        ReplicaInfo.Builder killed = empty.setLastLogTerm(3).setLastLogIndex(90);
+        assertThat(GroupRecovery.plan(new ClusterSnapshot(List.of(node("a", killed))), GROUP, Set.of("b", "c"))
+                        .losses())
+                .anyMatch(loss -> loss.startsWith("a.1 applies the rest of its log"));
+    }
+
+    @Test
     void recoveryProposesAStoppedReplicaThatKeepsMore() {
         ClusterSnapshot cluster = withLaggingMember(damaged(90, 90), damaged(90, 70));
         assertThat(advice(cluster).orElseThrow()).contains("--lost b`");

@@ -71,15 +71,22 @@ public final class LogApi {
                 replicas.put(node, replica);
             }
         }
+        long longest = replicas.values().stream()
+                .mapToLong(ReplicaInfo::getLastLogIndex)
+                .max()
+                .orElse(0);
         List<LogMembers.Member> members = new ArrayList<>();
         for (Map.Entry<ManagedNode, ReplicaInfo> each : replicas.entrySet()) {
-            members.add(member(each.getKey(), each.getValue(), commit));
+            ReplicaInfo replica = each.getValue();
+            // Without a leader, a restarted replica learns of no commit and applies nothing, whatever its log has.
+            long lag = leader == null ? longest - replica.getLastLogIndex() : commit - replica.getAppliedIndex();
+            members.add(member(each.getKey(), replica, lag));
         }
         exchange.json(
                 200, new LogMembers(volume.name(), volume.group().toString(), leader, leaderAddress, term, members));
     }
 
-    private static LogMembers.Member member(ManagedNode node, ReplicaInfo replica, long commit) {
+    private static LogMembers.Member member(ManagedNode node, ReplicaInfo replica, long lag) {
         NodeInfo info = node.view().info().orElse(NodeInfo.getDefaultInstance());
         return new LogMembers.Member(
                 node.name(),
@@ -93,7 +100,7 @@ public final class LogApi {
                 replica.getAppliedIndex(),
                 replica.getSnapshotIndex(),
                 replica.getReason(),
-                Math.max(0, commit - replica.getAppliedIndex()));
+                Math.max(0, lag));
     }
 
     public void submit(HttpExchange exchange) throws IOException {

@@ -14,7 +14,10 @@ public record LogMembers(
         @Nullable String leaderAddress,
         long term,
         List<Member> members) {
-    /** One replica. Its lag counts the committed entries that it has not applied. */
+    /**
+     * One replica. Its lag counts the committed entries that it has not applied. If the group has no leader, the lag counts the entries by
+     * which its log is shorter than the longest one.
+     */
     public record Member(
             String node,
             String id,

@@ -34,7 +34,7 @@ public final class ClosedLogs {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClosedLogs.class);
     private static final String NOTE = "sound-state";
-    private static final Pattern NOTE_TEXT = Pattern.compile("(\\d{1,18}) (\\d{1,18})\n");
+    private static final Pattern NOTE_TEXT = Pattern.compile("(\\d{1,18}) (-1|\\d{1,18})\n");
 
     private final StorageDirectory directory;
     private final Map<UUID, State> states = new ConcurrentHashMap<>();
@@ -43,10 +43,14 @@ public final class ClosedLogs {
         this.directory = directory;
     }
 
-    /** Notes the last entry that a state has applied. The index is -1 if the state is empty or does not open. */
-    public void noteState(UUID group, long term, long index, StateDamage damage) {
+    /**
+     * Notes the last entry that a state has applied.
+     *
+     * @param index -1 if the state is empty or does not open. An empty state is sound: a kill before the first snapshot leaves one
+     */
+    public void noteState(UUID group, long term, long index, boolean opens, StateDamage damage) {
         // A start lowers FATAL to LOST until the replica runs, so LOST does not prove a sound state.
-        states.put(group, new State(new LogEnd(term, index), index >= 0 && !damage.isAtLeast(StateDamage.Level.LOST)));
+        states.put(group, new State(new LogEnd(term, index), opens && !damage.isAtLeast(StateDamage.Level.LOST)));
     }
 
     /** Stores the note in a log that is about to be quarantined. After a restart, the state may lack the keys or the space to open. */
@@ -107,7 +111,7 @@ public final class ClosedLogs {
                         .setLastTerm(last.term())
                         .setLastIndex(Math.max(0, last.index()))
                         .setIntactTerm(intact.term())
-                        .setIntactIndex(intact.index()))
+                        .setIntactIndex(Math.max(0, intact.index())))
                 .build();
     }
 

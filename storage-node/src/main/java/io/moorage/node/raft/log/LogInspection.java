@@ -4,6 +4,7 @@ import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.replica.ReplicaData;
 import io.moorage.node.replica.StateDamage;
+import io.moorage.node.replica.StateDirectory;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SystemFiles;
 import io.moorage.protocol.v1.Member;
@@ -198,7 +199,8 @@ public final class LogInspection {
 
     private ReplicaFiles examine(UUID group, ReplicaData data) throws IOException {
         ReplicaFiles files = new ReplicaFiles(directory, group, data);
-        closedLogs.noteState(group, files.state().term(), files.state().index(), data.damage());
+        StateDirectory.Stored state = files.state();
+        closedLogs.noteState(group, state.term(), state.index(), state.damage().isEmpty(), data.damage());
         return files;
     }
 

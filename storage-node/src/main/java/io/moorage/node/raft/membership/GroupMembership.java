@@ -210,6 +210,9 @@ public final class GroupMembership {
             throw unsafe("this node is not the only member of group " + group + ": its members are "
                     + status.members().stream().map(Member::getNodeId).toList() + "; remove the others first");
         }
+        if (!groups.division(group).getInfo().isLeaderReady()) {
+            throw unsafe("group " + group + " is replaying its log, which may create volumes; try again");
+        }
         ReplicaInfo info = status.info();
         requireUnused(
                 group,

@@ -245,7 +245,7 @@ public final class StoppedReplicas {
         try {
             Replica replica = groups.replica(group);
             GroupStore.Position applied = replica.store().position();
-            inspection.closedLogs().noteState(group, applied.term(), applied.index(), replica.stateDamage());
+            inspection.closedLogs().noteState(group, applied.term(), applied.index(), true, replica.stateDamage());
         } catch (CallException e) {
             LOG.debug("group {}: its state is not open", group);
         }

@@ -137,8 +137,7 @@ public final class QuorumLossRecovery {
                 members.getPreviousPeers(),
                 groups.status(group).info(),
                 excluded);
-        long index = Math.max(
-                division.getRaftLog().getNextIndex(), replica.store().position().index() + 1);
+        long index = nextIndex(division, replica);
         LOG.warn("group {}: superseding it by group {}, with this node as the only member", group, successor);
         stopped.stop(group, "it becomes group " + successor);
         Succession succession = new Succession(group, successor, index);
@@ -185,9 +184,15 @@ public final class QuorumLossRecovery {
         if (!replica.failure().isEmpty() || !division.getInfo().isAlive()) {
             throw unsafe(group, "this node's replica has failed: " + replica.failure() + "; restart the node first");
         }
-        if (replica.store().position().index() < 0) {
+        if (nextIndex(division, replica) == 0) {
             throw unsafe(group, "this node's replica is empty");
         }
+    }
+
+    /** After a kill, the state may be far behind the log, or empty: it catches up only when the group has a leader. */
+    private static long nextIndex(RaftServer.Division division, Replica replica) {
+        return Math.max(
+                division.getRaftLog().getNextIndex(), replica.store().position().index() + 1);
     }
 
     private void requireNoMajority(

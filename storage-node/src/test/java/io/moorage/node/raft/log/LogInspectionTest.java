@@ -151,6 +151,7 @@ class LogInspectionTest {
         "whole log, 0-4 5+9, -1, 9, 9",
         "state without a log, '', 20, 20, 20",
         "gap after the state, 0-4 8+9, 5, 9, 5",
+        "gap before the first snapshot, 0-4 8+9, -1, 9, 4",
         "purged log without a state, 5+9, -1, 9, 0",
     })
     void aQuarantinedReplicaReportsWhatItHas(String name, String segments, long applied, long last, long intact)
