@@ -332,16 +332,24 @@ final class ClusterStatusAssembler {
                         ? GroupMemberBuilder.builder(member).lag(null).build()
                         : member)
                 .toList();
+        // After a kill, the state of a replica is outdated or empty until the group has a leader.
+        Optional<GroupStatus> previous = Stream.ofNullable(cluster.getStatus())
+                .flatMap(status -> status.groups().stream())
+                .filter(known -> plan.current(GroupId.parse(known.id())).equals(group.id()))
+                .findFirst();
+        Optional<GroupStatus> kept = previous.filter(any -> group.leader().isEmpty());
         return new GroupStatus(
                 group.id().toString(),
                 plan.replicas(group.id(), description),
                 GroupMembers.countReady(members),
                 group.leaderId().map(Members::nameOf).orElse(null),
-                description.getSystem() ? Boolean.TRUE : null,
+                description.getSystem()
+                        ? Boolean.TRUE
+                        : previous.map(GroupStatus::system).orElse(null),
                 group.keys().exist() || isDedicated(group.id(), plan) ? Boolean.TRUE : null,
                 group.code().map(ErasureCode::toString).orElse(null),
-                (int) description.getVolumes(),
-                rounded(description.getStoredBytes()),
+                kept.map(GroupStatus::volumes).orElse((int) description.getVolumes()),
+                kept.map(GroupStatus::storedBytes).orElse(rounded(description.getStoredBytes())),
                 change.orElse(null),
                 members,
                 formerIds(group));

@@ -5,14 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.api.model.PodBuilder;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.crds.GroupStatusBuilder;
 import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.StorageClusterStatus.NodeStatus;
 import io.moorage.crds.StorageClusterStatusBuilder;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeStatusBuilder;
+import io.moorage.operator.cluster.groups.GroupPlan;
+import io.moorage.operator.common.GroupIds;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -43,6 +48,28 @@ class ClusterStatusAssemblerTest {
                         .nodes(Set.of()))
                 .as("when it is no member any more")
                 .hasSize(2);
+    }
+
+    @Test
+    void keepsWhatAGroupHeldWhileItHasNoLeader() {
+        StorageCluster cluster = SnapshotBuilder.cluster(3);
+        GroupStatus known = GroupStatusBuilder.builder(
+                        group(cluster, SnapshotBuilder.nodes(3).volumes(2).bytes(1L << 40, 1L << 30)))
+                .system(true)
+                .build();
+        cluster.setStatus(
+                StorageClusterStatusBuilder.builder().groups(List.of(known)).build());
+
+        assertThat(group(cluster, SnapshotBuilder.nodes(3).afterPowerCut()))
+                .extracting(GroupStatus::system, GroupStatus::volumes, GroupStatus::storedBytes)
+                .containsExactly(true, 2, 1L << 30);
+        assertThat(group(cluster, SnapshotBuilder.nodes(3)).volumes()).isZero();
+    }
+
+    private static GroupStatus group(StorageCluster cluster, SnapshotBuilder nodes) {
+        return new ClusterStatusAssembler(cluster, nodes.group(1, 0, 1, 2).build(), List.of(), NOW)
+                .groups(GroupPlan.of(cluster, List.of(), GroupIds.recovered(cluster)), id -> Optional.empty())
+                .get(0);
     }
 
     @Test

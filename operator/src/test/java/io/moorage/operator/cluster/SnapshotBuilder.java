@@ -36,6 +36,7 @@ public final class SnapshotBuilder {
     private boolean closed;
     private long extentOwners;
     private boolean leaderless;
+    private long applied = 10;
 
     private SnapshotBuilder(int count) {
         this.count = count;
@@ -101,6 +102,12 @@ public final class SnapshotBuilder {
         return this;
     }
 
+    /** The replicas have their logs, but empty states and no leader. */
+    public SnapshotBuilder afterPowerCut() {
+        applied = 0;
+        return leaderless();
+    }
+
     public static GroupId group(int number) {
         return new GroupId(new UUID(0, number));
     }
@@ -146,8 +153,10 @@ public final class SnapshotBuilder {
                         .setGroupId(names.getOrDefault(number, group(number)).toBytes())
                         .setRole(leads ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER)
                         .setState(ReplicaState.REPLICA_STATE_READY)
-                        .setCommitIndex(10)
-                        .setAppliedIndex(10)
+                        .setLastLogTerm(1)
+                        .setLastLogIndex(10)
+                        .setCommitIndex(applied)
+                        .setAppliedIndex(applied)
                         .setStoredBytes(stored)
                         .setVolumes(volumes)
                         .setClosed(closed)

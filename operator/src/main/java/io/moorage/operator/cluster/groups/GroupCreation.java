@@ -12,6 +12,7 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
 import io.moorage.operator.common.ReplicaLimit;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.LogEnd;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Member;
@@ -183,8 +184,7 @@ final class GroupCreation {
                 && !group.keys().exist()
                 && group.replicas().values().stream()
                         .allMatch(replica -> replica.getMembersCount() > 0
-                                && replica.getCommitIndex() == 0
-                                && replica.getAppliedIndex() == 0
+                                && LogEnd.isEmpty(replica)
                                 && replica.getLeaderNodeId().isEmpty());
         if (group.leader().isEmpty() && !neverStarted) {
             return Optional.empty();

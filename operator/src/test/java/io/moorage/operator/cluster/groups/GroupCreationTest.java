@@ -17,6 +17,7 @@ import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.operator.cluster.SnapshotBuilder;
 import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
 import io.moorage.operator.common.ReplicaLimit;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ReplicaInfo;
 import java.time.Duration;
 import java.util.List;
@@ -137,6 +138,19 @@ class GroupCreationTest {
                 .hasSize(2)
                 .allSatisfy(group -> assertThat(group.addresses()).containsExactly("main-node-2:9200"))
                 .allSatisfy(group -> assertThat(group.members()).hasSize(3));
+    }
+
+    @Test
+    void addsNoEmptyVoterToAGroupWhoseStatesAreEmptyAfterAPowerCut() {
+        StorageCluster cluster = SnapshotBuilder.cluster(3);
+        GroupId id = GroupPlan.of(cluster, List.of()).desired().get(0).id();
+        SnapshotBuilder nodes = SnapshotBuilder.nodes(3)
+                .group(1, 0, 1, 2)
+                .withId(1, id)
+                .withoutReplicas(2)
+                .silent(1)
+                .afterPowerCut();
+        assertThat(decide(cluster, nodes.build(), Set.of()).groups()).isEmpty();
     }
 
     @Test
