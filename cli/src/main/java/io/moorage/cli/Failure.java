@@ -100,6 +100,11 @@ public final class Failure extends RuntimeException {
         return new Failure(exitCode, problem, message, requestId, this);
     }
 
+    /** Like {@link #withMessage}, for a message of several lines. */
+    public Failure withLines(List<String> message) {
+        return new Failure(exitCode, problem, message, requestId, this);
+    }
+
     List<String> lines() {
         return List.of(lines);
     }

@@ -116,6 +116,7 @@ final class Housekeeping implements AutoCloseable {
             forPeers(1000, "restoring lost terms", raft.lostTerms()::restore);
             forPeers(2000, "handing over from failed disks", () -> forEachReplica(faults::handOver));
             add(SLOW_ROUND_MS, 3 * SLOW_ROUND_MS, "checking for superseded groups", raft::checkSupersession);
+            forPeers(2000, "finishing recoveries", raft.recovery()::finishInterrupted);
         }
         long idleWatchMs = config.network().isInProcess()
                 ? SOLE_IDLE_MS

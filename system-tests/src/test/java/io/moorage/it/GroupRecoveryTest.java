@@ -23,6 +23,8 @@ import io.moorage.testkit.DiskDamage;
 import io.moorage.testkit.Healer;
 import io.moorage.testkit.InProcessCluster;
 import io.moorage.testkit.TestFiles;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -158,6 +160,66 @@ class GroupRecoveryTest {
         assertThat(GroupRecovery.plan(snapshot(), group, LOST).losses())
                 .anyMatch(loss -> loss.contains("applies the rest of its log"));
         assertAllFilesAreThere(cluster.client().store(withGroup(recover())));
+    }
+
+    @Test
+    void recoveryEndsAlthoughItsStepsFailAtFirst() throws Exception {
+        cluster.awaitApplied(group, 0);
+        cluster.stop(1);
+        cluster.stop(2);
+        await().atMost(LIMIT).until(() -> !snapshot().hasLeader(group));
+
+        Path obstacle = obstruct("successions/" + group);
+        assertThatThrownBy(this::recover).isInstanceOf(MoorageException.class);
+        Files.delete(obstacle);
+
+        obstacle = obstruct("raft/" + group + "/current/raft-meta.conf");
+        assertThatThrownBy(this::recover).hasMessageContaining("does not run yet");
+        assertRefused("was recovered already");
+        Files.delete(obstacle);
+
+        assertAllFilesAreThere(awaitSuccessor());
+    }
+
+    @Test
+    void acceptedLossOutlastsARestartAndCoversNoLaterDamage() throws Exception {
+        put(volume, "damaged", content(1), strong());
+        put(volume, "last", content(1), strong());
+        cluster.awaitApplied(group, 0);
+        List.of(0, 1, 2).forEach(cluster::stop);
+        DiskDamage.deleteTree(cluster.directory(0, group).resolve("state"));
+        Path segment = DiskDamage.filesWith(cluster.directory(0).resolve("raft/" + group), "damaged")
+                .get(0);
+        DiskDamage.flipBit(
+                segment, Files.readString(segment, StandardCharsets.ISO_8859_1).indexOf("damaged"));
+        cluster.start(0);
+
+        Path obstacle = obstruct("raft/" + group + ".damaged/current/raft-meta.conf");
+        assertThatThrownBy(this::recover).hasMessageContaining("does not run yet");
+        cluster.stop(0);
+        Files.delete(obstacle);
+        cluster.start(0);
+        VolumeStore recovered = awaitSuccessor();
+        assertAllFilesAreThere(recovered);
+
+        GroupId successor = recovered.volume().group();
+        cluster.stop(0);
+        DiskDamage.deleteTree(cluster.directory(0, successor).resolve("state"));
+        cluster.start(0);
+        assertThat(cluster.replica(0, successor).orElseThrow().getReason()).contains("accept-loss");
+        assertThatThrownBy(() -> cluster.client().admin().recoverGroup(address(0), group, List.of()))
+                .hasMessageContaining("accept-loss");
+    }
+
+    /** Makes the writes of a file of node 0 fail, until the returned directory is deleted. */
+    private Path obstruct(String file) throws IOException {
+        return Files.createDirectory(cluster.directory(0).resolve(file + ".new"));
+    }
+
+    private VolumeStore awaitSuccessor() {
+        ClusterSnapshot led = await().atMost(LIMIT)
+                .until(this::snapshot, now -> now.successors().containsKey(group) && now.hasLeader(now.current(group)));
+        return cluster.client().store(withGroup(led.current(group)));
     }
 
     private ClusterSnapshot snapshot() {

@@ -11,6 +11,7 @@ import io.moorage.protocol.LogEnd;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.protocol.v1.ReplicaState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -118,15 +119,20 @@ public record GroupRecovery(
         if (cluster.successors().containsKey(id)) {
             throw unsafe(
                     id,
-                    "it was recovered already, as group " + cluster.successors().get(id));
+                    "it was recovered already, as group " + cluster.successors().get(id)
+                            + explainStop(cluster, cluster.current(id))
+                                    .map(why -> ", which does not run yet: " + why)
+                                    .orElse(""));
         }
         GroupSnapshot group = cluster.group(id)
                 .filter(each -> !new DamagedReplicas(each).memberIds().isEmpty()
                         || each.replicas().values().stream().anyMatch(replica -> replica.getMembersCount() > 0))
-                .orElseThrow(() -> new MoorageException(
-                        ErrorCode.ERROR_CODE_GROUP_NOT_FOUND,
-                        "no storage node that answers has a replica from which group " + id
-                                + " could continue: bring back the disk of one of its members"));
+                .orElseThrow(() -> explainStop(cluster, id)
+                        .map(why -> unsafe(id, why + "; make that replica work first"))
+                        .orElseGet(() -> new MoorageException(
+                                ErrorCode.ERROR_CODE_GROUP_NOT_FOUND,
+                                "no storage node that answers has a replica from which group " + id
+                                        + " could continue: bring back the disk of one of its members")));
         Map<String, ReplicaInfo> replicas = new TreeMap<>(group.replicas());
         replicas.values().removeIf(replica -> replica.getMembersCount() == 0);
         if (group.leader().isPresent()) {
@@ -196,6 +202,18 @@ public record GroupRecovery(
                                 && group.replica(member).isPresent())
                         .map(member -> compare(damaged, member, continues))
                         .toList());
+    }
+
+    /** Says in a clause why a replica of a group without a leader has stopped; empty if none has. */
+    private static Optional<String> explainStop(ClusterSnapshot cluster, GroupId id) {
+        return cluster.group(id)
+                .filter(group -> group.leader().isEmpty())
+                .flatMap(group -> group.fullDisk()
+                        .or(() -> group.replicas().entrySet().stream()
+                                .filter(each -> each.getValue().getState() == ReplicaState.REPLICA_STATE_FAILED)
+                                .map(each -> "its replica on " + each.getKey() + " has stopped: "
+                                        + each.getValue().getReason())
+                                .findFirst()));
     }
 
     /** Takes the most complete replica that is not named as lost, and refuses it if another one would only keep more. */

@@ -4,11 +4,14 @@ import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
+import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.GroupInfo;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -20,9 +23,15 @@ import picocli.CommandLine.Parameters;
             "",
             "Each group continues on its most complete replica, even a stopped one. Writes that only lost nodes had"
                     + " acknowledged are lost. The lost nodes never rejoin, even if they return: try to bring them back"
-                    + " first. Without --accept-data-loss the command only prints what it would do."
+                    + " first. Without --accept-data-loss the command only prints what it would do.",
+            "",
+            "A group that is refused does not stop the others. After a refusal or an interruption, repeat the command."
         })
 public final class RecoverCommand extends CliCommand {
+    private static final String NOTHING_CHANGED =
+            "nothing was changed; if the members that do not answer are lost permanently, repeat the command with"
+                    + " --accept-data-loss";
+
     @Parameters(
             paramLabel = "GROUP",
             arity = "0..*",
@@ -41,50 +50,80 @@ public final class RecoverCommand extends CliCommand {
 
     @Override
     protected ExitCode run() throws IOException {
+        List<GroupInfo> known = session.client().cluster().groups();
         List<String> affected = groups.isEmpty()
-                ? groupsWithoutMajority()
-                : groups.stream().distinct().toList();
+                ? known.stream()
+                        .filter(RecoverCommand::mayNeedRecovery)
+                        .map(GroupInfo::id)
+                        .toList()
+                : groups.stream()
+                        .distinct()
+                        .filter(id -> !reportIfRecovered(id, known))
+                        .toList();
         if (affected.isEmpty()) {
-            session.printAnswer(Map.of("items", List.of()), "every group has a majority; there is nothing to recover");
+            session.printAnswer(
+                    Map.of("items", List.of()),
+                    (groups.isEmpty() ? "every group has a majority; " : "") + "there is nothing to recover");
             return ExitCode.DONE;
         }
-        // Plan all groups before changing any: one plan may be refused.
-        List<GroupInfo.RecoveryPlan> answers = recover(affected, false);
-        if (acceptDataLoss) {
-            answers = recover(affected, true);
+        GroupInfo.Recovery body =
+                new GroupInfo.Recovery(lost.stream().map(session::nodeName).toList(), acceptDataLoss);
+        List<GroupInfo.RecoveryPlan> answers = new ArrayList<>();
+        List<Failure> failures = new ArrayList<>();
+        for (String id : affected) {
+            try {
+                GroupInfo.RecoveryPlan answer = session.client().cluster().recover(id, body);
+                answers.add(answer);
+                if (!session.json()) {
+                    print(answer);
+                }
+            } catch (ApiException e) {
+                failures.add(Failure.of(e));
+            }
         }
-        if (session.json()) {
+        if (session.json() && !answers.isEmpty()) {
             session.printJson(Map.of("items", answers));
-        } else {
-            answers.forEach(this::print);
+        }
+        if (!failures.isEmpty()) {
+            throw summarize(failures, answers.size());
         }
         if (!acceptDataLoss) {
-            throw Failure.of(
-                    ExitCode.CONFLICT,
-                    "nothing was changed; if the members that do not answer are lost permanently, repeat the command with"
-                            + " --accept-data-loss");
+            throw Failure.of(ExitCode.CONFLICT, NOTHING_CHANGED);
         }
         return ExitCode.DONE;
     }
 
-    private List<String> groupsWithoutMajority() throws IOException {
-        List<String> ids = new ArrayList<>();
-        for (GroupInfo group : session.client().cluster().groups()) {
-            if (!group.majority()) {
-                ids.add(group.id());
-            }
-        }
-        return ids;
+    /** Stopped replicas name no members, so the server cannot tell whether they are a majority. The plan then says why they have stopped. */
+    private static boolean mayNeedRecovery(GroupInfo group) {
+        return !group.majority()
+                || (group.members().stream().noneMatch(GroupInfo.Member::member)
+                        && group.members().stream()
+                                .anyMatch(replica -> replica.state().equals("failed")));
     }
 
-    private List<GroupInfo.RecoveryPlan> recover(List<String> ids, boolean accept) throws IOException {
-        GroupInfo.Recovery body =
-                new GroupInfo.Recovery(lost.stream().map(session::nodeName).toList(), accept);
-        List<GroupInfo.RecoveryPlan> answers = new ArrayList<>();
-        for (String id : ids) {
-            answers.add(session.client().cluster().recover(id, body));
+    /** Lets a repeated command succeed if the group's successor works. */
+    private boolean reportIfRecovered(String id, List<GroupInfo> known) {
+        Optional<GroupInfo> successor = known.stream()
+                .filter(group -> group.formerIds().contains(id) && group.leader() != null)
+                .findFirst();
+        successor.ifPresent(group -> session.info("group " + id + " was recovered already, as group " + group.id()));
+        return successor.isPresent();
+    }
+
+    /** Names each group that was refused or has failed, with the exit code of the first. */
+    private Failure summarize(List<Failure> failures, int answered) {
+        List<String> lines = failures.stream()
+                .map(Failure::getMessage)
+                .distinct()
+                .collect(Collectors.toCollection(ArrayList::new));
+        if (answered > 0) {
+            lines.add(
+                    acceptDataLoss
+                            ? answered + " of " + (answered + failures.size())
+                                    + " groups were recovered; repeat the command for the others when that is fixed"
+                            : NOTHING_CHANGED);
         }
-        return answers;
+        return failures.get(0).withLines(lines);
     }
 
     private void print(GroupInfo.RecoveryPlan plan) {

@@ -244,7 +244,7 @@ public final class RaftHost implements AutoCloseable {
 
     /** Describes the replicas that take no part in their groups. */
     public List<ReplicaInfo> describeStopped() {
-        List<ReplicaInfo> all = new ArrayList<>();
+        List<ReplicaInfo> all = new ArrayList<>(recovery.describeInterrupted());
         stopped.status().forEach((group, status) -> {
             ReplicaInfo.Builder info = stopped.describeLog(group).toBuilder()
                     .setGroupId(GroupId.bytes(group))

@@ -1,6 +1,7 @@
 package io.moorage.node.raft.group;
 
 import io.moorage.node.raft.log.LogDirectory;
+import io.moorage.node.raft.log.LogInspection;
 import io.moorage.node.raft.log.LogRewrite;
 import io.moorage.node.raft.log.TermFile;
 import io.moorage.node.raft.ratis.UpdaterSignal;
@@ -87,6 +88,7 @@ final class GroupStateMachine extends BaseStateMachine {
         TermFile.install(storage, e -> replica.fail("the term cannot be written: " + Reasons.of(e), e));
         getLifeCycle().startAndTransition(() -> {
             replica.open();
+            LogInspection.forgetConsent(log);
             LogRewrite.trackKeys(log, replica.logCipher());
             flusher = groups.newSnapshotFlusher(replica);
             // A member that is being rewritten must catch up from the log: a copy of this state has the former key.

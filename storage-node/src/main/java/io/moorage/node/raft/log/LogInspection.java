@@ -48,6 +48,8 @@ public final class LogInspection {
     /** Suffix of the file, beside a group's log, with the last log index at an orderly stop. */
     private static final String END = ".end";
 
+    private static final String CONSENT = "accept-loss";
+
     static final String QUARANTINED = ".damaged";
     private static final String OPEN_SEGMENT = "log_inprogress_";
     private static final Pattern GROUP = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
@@ -90,7 +92,7 @@ public final class LogInspection {
         this.replicas = replicas;
         this.self = self;
         this.isAlone = isAlone;
-        this.acceptLoss = directory.root().resolve("accept-loss");
+        this.acceptLoss = directory.root().resolve(CONSENT);
     }
 
     /**
@@ -219,9 +221,19 @@ public final class LogInspection {
         return Files.isDirectory(log) ? log : logs.resolve(group + QUARANTINED);
     }
 
-    /** Lets the next check of a group's only copy give up what it cannot salvage, as the file {@code accept-loss} does. */
-    public void acceptLoss(UUID group) {
-        accepted.add(group);
+    /**
+     * Lets the salvage of a closed replica give up what it cannot read, once a recovery has made it the only copy. The consent is a file in
+     * the directory of the log, so that it moves with the log, and outlasts restarts and failed salvages.
+     */
+    public void acceptLoss(UUID group) throws IOException {
+        DurableFiles.write(locate(logs, group).resolve(CONSENT), "");
+    }
+
+    /** Ends the consent of {@link #acceptLoss} when the replica has opened, because it does not cover later damage. */
+    public static void forgetConsent(Path log) throws IOException {
+        if (Files.exists(log.resolve(CONSENT))) {
+            DurableFiles.delete(log.resolve(CONSENT));
+        }
     }
 
     /** Deletes a group's quarantined log. */
@@ -249,7 +261,7 @@ public final class LogInspection {
     }
 
     private Optional<Problem> inspect(UUID group, ReplicaData data) throws IOException {
-        boolean isAccepted = accepted.remove(group);
+        boolean isAccepted = accepted.remove(group) || Files.exists(locate(logs, group).resolve(CONSENT));
         if (isAlone
                 || LogFloors.read(directory, group)
                         .filter(LogFloors.Floor::isOnlyCopy)

@@ -68,7 +68,7 @@ public final class StoppedReplicas {
         LOCKED,
         /** Its files are being rewritten with another key, or without a volume that has migrated. */
         REWRITING,
-        /** Its damaged state is being rebuilt from the readable records. */
+        /** Its damaged state is being rebuilt from the readable records, or its files are being checked after a recovery. */
         SALVAGING,
         /** Is intact except for its term and vote; see {@link LostTerms}. Counts as damaged, so a healthy majority may replace it. */
         TERM_LOST,
@@ -287,18 +287,9 @@ public final class StoppedReplicas {
             if (!groups.contains(group)) {
                 return;
             }
-            awaitSalvage(group);
+            suspend(group, Cause.SALVAGING, "its state is damaged, and is being salvaged");
         }
         inspectAndOpen(group);
-    }
-
-    /** Stops a replica if it runs, and notes that it is about to be salvaged. */
-    public synchronized void awaitSalvage(UUID group) throws IOException {
-        suspend(group, Cause.SALVAGING, "its state is damaged, and is being salvaged");
-    }
-
-    public boolean isBeingSalvaged(UUID group) {
-        return is(group, Cause.SALVAGING);
     }
 
     /** Whether a rewrite or a salvage is changing the files of a stopped replica. */
@@ -306,16 +297,30 @@ public final class StoppedReplicas {
         return is(group, Cause.REWRITING) || is(group, Cause.SALVAGING);
     }
 
-    /** Lets the next salvage of a recovered replica give up what it cannot read. */
-    public void acceptLoss(UUID group) {
+    /** See {@link LogInspection#acceptLoss}. */
+    public void acceptLoss(UUID group) throws IOException {
         inspection.acceptLoss(group);
     }
 
-    /** Opens a damaged replica that a recovery has made its group's only copy, with all that can be salvaged, unless it is locked. Blocks that long. */
-    public void salvageRecovered(UUID group) {
-        if (isBeingSalvaged(group)) {
-            inspectAndOpen(group);
-        }
+    /** Stops a replica if it runs, and keeps it from opening under its present id. */
+    public void stopForRecovery(UUID group) throws IOException {
+        suspend(group, Cause.FAILED, "it is being recovered");
+    }
+
+    /** Opens a replica again after {@link #stopForRecovery}; if the disk is full, as soon as it has space. */
+    public synchronized void cancelRecovery(UUID group) {
+        inspectAndOpen(group);
+    }
+
+    /** Notes that a recovery has moved the files of a replica to another group, which waits for {@link #openRecovered}. */
+    public synchronized void movedTo(UUID group, UUID successor) {
+        stopped.put(successor, Stopped.now(Cause.SALVAGING, "it was recovered, and its files are being checked"));
+        stopped.remove(group);
+    }
+
+    /** Opens a replica that a recovery has made its group's only copy, after a salvage if it is damaged. Blocks that long. */
+    public void openRecovered(UUID group) {
+        inspectAndOpen(group);
     }
 
     private void inspectAndOpen(UUID group) {
@@ -392,7 +397,7 @@ public final class StoppedReplicas {
     }
 
     /** Opens the log and state that are on disk. */
-    public synchronized void open(UUID group) throws IOException {
+    synchronized void open(UUID group) throws IOException {
         // The group is given without members: they are in the log.
         RaftClientReply reply = client.addGroup(RaftGroup.valueOf(RaftGroupId.valueOf(group)));
         if (!reply.isSuccess()) {

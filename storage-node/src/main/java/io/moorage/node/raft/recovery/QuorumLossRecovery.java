@@ -12,6 +12,7 @@ import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.LogEnd;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.Command;
@@ -70,62 +71,53 @@ public final class QuorumLossRecovery {
     }
 
     /**
-     * Recovers a group. Idempotent.
+     * Recovers a group. Idempotent. Blocks during a salvage.
      *
      * @param excluded ids of all other members, which confirms that the caller gives them up
      * @return the id of the new group
      * @throws CallException UNSAFE if a majority can be reached, another member has a longer log, or the other members are not
-     *     {@code excluded}
+     *     {@code excluded}; UNAVAILABLE if the recovery is recorded, but the new group does not run yet
      */
     public UUID recover(UUID group, Collection<String> excluded) throws IOException {
-        UUID successor;
+        Succession succession;
         // No group may be created or removed meanwhile.
         synchronized (membership) {
-            Optional<ClosedLog> damaged = stopped.closedLog(group);
-            if (damaged.isEmpty() || superseded.contains(group)) {
-                return recoverRunning(group, excluded);
-            }
-            successor = supersedeDamaged(group, damaged.get(), excluded);
+            Optional<Succession> earlier = superseded.successionOf(group);
+            succession = earlier.isPresent() ? earlier.get() : begin(group, excluded);
         }
-        stopped.salvageRecovered(successor);
-        return successor;
+        if (!succession.isLocal()) {
+            throw unsafe(group, "it was superseded by group " + succession.successor() + ", from another member");
+        }
+        try {
+            finish(succession);
+        } catch (IOException e) {
+            throw unfinished(succession, Reasons.of(e) + "; the node continues by itself when that is fixed", e);
+        }
+        StoppedReplicas.Status status = stopped.status().get(succession.successor());
+        if (status != null && status.state() == ReplicaState.REPLICA_STATE_FAILED) {
+            throw unfinished(succession, status.reason(), null);
+        }
+        return succession.successor();
     }
 
-    /** Moves the files of a replica that has stopped for damage to the new group. A salvage needs a group with one member. */
-    private UUID supersedeDamaged(UUID group, ClosedLog log, Collection<String> excluded) throws IOException {
-        ReplicaInfo own = ReplicaInfo.newBuilder()
-                .setState(ReplicaState.REPLICA_STATE_DAMAGED)
-                .setClosedLog(log)
-                .build();
-        List<RaftPeer> members =
-                log.getMembersList().stream().map(RatisClient::peer).toList();
-        requireNoMajority(group, members, List.of(), own, excluded);
+    /** Checks that the group may be recovered here, and records that. The record makes the decision final. */
+    private Succession begin(UUID group, Collection<String> excluded) throws IOException {
         UUID successor = SupersededGroups.successorId(group, groups.nodeId());
-        LOG.warn("group {}: superseding it by group {}, which salvages this node's damaged replica", group, successor);
-        Succession succession = new Succession(group, successor, log.getLastIndex() + 1);
-        superseded.record(succession);
-        superseded.moveFiles(succession, groups.self());
-        stopped.movedAway(group);
-        stopped.awaitSalvage(successor);
-        stopped.acceptLoss(successor);
-        encrypted.keys().load(successor);
-        if (encrypted.keys().isLocked(successor)) {
-            // The node has restarted since the damage. The salvage begins when the keys arrive.
-            encrypted.lock(successor);
-        }
-        return successor;
-    }
-
-    private UUID recoverRunning(UUID group, Collection<String> excluded) throws IOException {
-        UUID successor = SupersededGroups.successorId(group, groups.nodeId());
-        Optional<Succession> earlier = superseded.successionOf(group);
-        if (earlier.isPresent()) {
-            if (!earlier.get().isLocal()) {
-                throw unsafe(
-                        group, "it was superseded by group " + earlier.get().successor() + ", from another member");
-            }
-            openSuccessor(earlier.get());
-            return successor;
+        Optional<ClosedLog> damaged = stopped.closedLog(group);
+        if (damaged.isPresent()) {
+            ClosedLog log = damaged.get();
+            ReplicaInfo own = ReplicaInfo.newBuilder()
+                    .setState(ReplicaState.REPLICA_STATE_DAMAGED)
+                    .setClosedLog(log)
+                    .build();
+            List<RaftPeer> members =
+                    log.getMembersList().stream().map(RatisClient::peer).toList();
+            requireNoMajority(group, members, List.of(), own, excluded);
+            LOG.warn("group {}: superseding it by group {}, which salvages this node's damaged replica", group, successor);
+            stopped.acceptLoss(group);
+            Succession succession = superseded.record(new Succession(group, successor, log.getLastIndex() + 1));
+            stopped.stopForRecovery(group);
+            return succession;
         }
         RaftServer.Division division = groups.division(group);
         Replica replica = groups.replica(group);
@@ -139,16 +131,68 @@ public final class QuorumLossRecovery {
                 excluded);
         long index = nextIndex(division, replica);
         LOG.warn("group {}: superseding it by group {}, with this node as the only member", group, successor);
-        stopped.stop(group, "it becomes group " + successor);
-        Succession succession = new Succession(group, successor, index);
+        stopped.stopForRecovery(group);
         try {
-            superseded.record(succession);
+            return superseded.record(new Succession(group, successor, index));
         } catch (IOException e) {
-            stopped.open(group);
+            stopped.cancelRecovery(group);
             throw e;
         }
-        openSuccessor(succession);
-        return successor;
+    }
+
+    /** Moves the files to the new group, and opens them as a start of the node would. Does nothing if they were moved before. */
+    private void finish(Succession succession) throws IOException {
+        UUID successor = succession.successor();
+        synchronized (membership) {
+            if (!stopped.status().containsKey(succession.group())) {
+                return;
+            }
+            superseded.moveFiles(succession, groups.self());
+            encrypted.keys().load(successor);
+            stopped.movedTo(succession.group(), successor);
+            if (encrypted.keys().isLocked(successor)) {
+                // The replica opens when the keys arrive.
+                encrypted.lock(successor);
+                return;
+            }
+        }
+        stopped.openRecovered(successor);
+    }
+
+    /** Finishes the recoveries in which a step has failed. To be called every few seconds. Blocks during a salvage. */
+    public void finishInterrupted() throws IOException {
+        for (Succession succession : interrupted()) {
+            finish(succession);
+        }
+    }
+
+    private List<Succession> interrupted() {
+        Set<UUID> ids = stopped.status().keySet();
+        return ids.stream()
+                .flatMap(group -> superseded.successionOf(group).stream())
+                .filter(succession -> succession.isLocal() && !ids.contains(succession.successor()))
+                .toList();
+    }
+
+    /** Describes the new groups whose files are not in place yet, so that nobody recovers their predecessors on another member. */
+    public List<ReplicaInfo> describeInterrupted() {
+        return interrupted().stream()
+                .map(succession -> ReplicaInfo.newBuilder()
+                        .setGroupId(GroupId.bytes(succession.successor()))
+                        .addPredecessors(GroupId.bytes(succession.group()))
+                        .setState(ReplicaState.REPLICA_STATE_FAILED)
+                        .setReason("the node is still moving the files of group " + succession.group()
+                                + " to it; if that lasts, check that the node's disk has free space")
+                        .build())
+                .toList();
+    }
+
+    private static CallException unfinished(Succession succession, String why, Throwable cause) {
+        return CallException.uncertain(
+                ErrorCode.ERROR_CODE_UNAVAILABLE,
+                "group " + succession.group() + " continues as group " + succession.successor()
+                        + ", which does not run yet: " + why,
+                cause);
     }
 
     /**
@@ -169,14 +213,6 @@ public final class QuorumLossRecovery {
             }
             membership.createGroup(
                     group, List.of(), () -> superseded.linkExtents(isStriped ? List.of() : predecessors, group));
-        }
-    }
-
-    private void openSuccessor(Succession succession) throws IOException {
-        superseded.moveFiles(succession, groups.self());
-        stopped.movedAway(succession.group());
-        if (!groups.contains(succession.successor()) && !stopped.isBeingSalvaged(succession.successor())) {
-            stopped.open(succession.successor());
         }
     }
 

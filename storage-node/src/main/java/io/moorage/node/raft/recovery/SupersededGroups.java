@@ -108,12 +108,22 @@ public final class SupersededGroups {
                 .orElse(id);
     }
 
-    /** Writes a record, synced to disk. */
-    synchronized void record(Succession succession) throws IOException {
-        DurableFiles.write(
-                directory.successions().resolve(succession.group().toString()),
-                succession.successor() + " " + succession.configurationIndex() + "\n");
+    /** Writes a record, synced to disk, unless the group has one. Returns the group's record. */
+    synchronized Succession record(Succession succession) throws IOException {
+        Succession earlier = successions.get(succession.group());
+        if (earlier != null) {
+            return earlier;
+        }
+        Path file = directory.successions().resolve(succession.group().toString());
+        try {
+            DurableFiles.write(file, succession.successor() + " " + succession.configurationIndex() + "\n");
+        } catch (IOException e) {
+            // If only the last sync has failed, the next start would find a record of which this process knows nothing.
+            Files.deleteIfExists(file);
+            throw e;
+        }
         successions.put(succession.group(), succession);
+        return succession;
     }
 
     /** Finishes moves that a crash interrupted. @param self this node as a member */

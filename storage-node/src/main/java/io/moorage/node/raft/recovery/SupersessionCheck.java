@@ -100,11 +100,11 @@ public final class SupersessionCheck {
         }
     }
 
-    /** Stops this node's replica of a superseded group, and moves its files away. Does nothing the second time. */
+    /** Stops this node's replica of a superseded group, and moves its files away. Can be repeated after a failure. */
     void setAside(UUID group, UUID successor, LocalGroups groups, StoppedReplicas stopped) throws IOException {
         // A locked replica must not be opened meanwhile.
         synchronized (stopped) {
-            if (!superseded.contains(group)) {
+            if (superseded.successionOf(group).filter(Succession::isLocal).isEmpty()) {
                 stopped.stop(group, "it was superseded by group " + successor);
                 moveAway(group, successor, groups.self());
                 stopped.movedAway(group);
@@ -118,9 +118,7 @@ public final class SupersessionCheck {
                 group,
                 successor,
                 group);
-        Succession succession = Succession.elsewhere(group, successor);
-        superseded.record(succession);
-        superseded.moveFiles(succession, self);
+        superseded.moveFiles(superseded.record(Succession.elsewhere(group, successor)), self);
     }
 
     /**
