@@ -1185,7 +1185,7 @@ spec:
                       description: "Raft role: Leader, Follower, Candidate, Listener or Unknown."
                       type: string
                     state:
-                      description: "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed or Unreachable."
+                      description: "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed, DiskLost (its node runs with an empty disk) or Unreachable."
                       type: string
                   required:
                   - node
@@ -2446,7 +2446,7 @@ spec:
                       description: "Raft role: Leader, Follower, Candidate, Listener or Unknown."
                       type: string
                     state:
-                      description: "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed or Unreachable."
+                      description: "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed, DiskLost (its node runs with an empty disk) or Unreachable."
                       type: string
                   required:
                   - node

@@ -334,7 +334,7 @@ public record StorageClusterStatus(
             String role,
 
             @JsonPropertyDescription(
-                    "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed or Unreachable.")
+                    "Ready, CatchingUp, Joining, Locked (it waits for its key), Rewriting (with another key), Failed, DiskLost (its node runs with an empty disk) or Unreachable.")
             String state,
 
             @JsonPropertyDescription(

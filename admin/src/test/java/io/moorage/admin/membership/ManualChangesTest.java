@@ -218,6 +218,28 @@ class ManualChangesTest {
         }
     }
 
+    @Test
+    void nodesWithEmptyDisksCountAsLostAndSilentOnesDoNot() {
+        NodeReport survivor = node("c", ready(THREE).setLastLogTerm(3).setLastLogIndex(50));
+        ClusterSnapshot emptied = new ClusterSnapshot(List.of(withNewDisk("a"), withNewDisk("b"), survivor));
+        assertThat(advice(emptied).orElseThrow()).contains("empty disks (a,b)", "`moorage recover --lost a,b`");
+        assertThat(GroupRecovery.plan(emptied, GROUP, Set.of("a", "b")).survivor())
+                .isEqualTo("c.1");
+
+        ClusterSnapshot mixed = new ClusterSnapshot(List.of(withNewDisk("a"), node("b", damaged(90, 90)), survivor));
+        assertThat(advice(mixed).orElseThrow()).contains("empty disks (a)", "are damaged", GROUP + " --lost a`");
+        assertThat(GroupRecovery.plan(mixed, GROUP, Set.of("a")).survivor()).isEqualTo("b.1");
+
+        assertThat(advice(new ClusterSnapshot(List.of(withNewDisk("a"), survivor))))
+                .isEmpty();
+        assertThat(advice(new ClusterSnapshot(List.of(withNewDisk("a"), node("b", ready(THREE)), survivor))))
+                .isEmpty();
+    }
+
+    private static NodeReport withNewDisk(String name) {
+        return new NodeReport(name + ":1", Optional.of(info(name, "2")), List.of(), "");
+    }
+
     private static Optional<String> advice(ClusterSnapshot cluster) {
         return new DamagedReplicas(cluster.group(GROUP).orElseThrow()).advice();
     }

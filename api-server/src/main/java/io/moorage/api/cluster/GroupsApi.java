@@ -137,8 +137,9 @@ public final class GroupsApi {
         ReplicaInfo replica = group.replica(id).orElse(null);
         boolean isMember = group.memberIds().contains(id);
         if (replica == null) {
+            String reason = group.hasLostDisk(id) ? "its node runs with a new, empty disk" : "";
             return new GroupInfo.Member(
-                    id, Members.nameOf(id), isMember, "unreachable", "unknown", null, null, null, "");
+                    id, Members.nameOf(id), isMember, "unreachable", "unknown", null, null, null, reason);
         }
         return new GroupInfo.Member(
                 id,

@@ -8,11 +8,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The replicas of a group that have stopped because their log or state is damaged. If they are a majority, no member can rebuild them, and
- * an administrator has to recover the group: on the most complete replica, whether that one runs or not.
+ * The replicas of a group that have stopped because their log or state is damaged, or are gone with their disks. If they are a majority, no
+ * member can rebuild them, and an administrator has to recover the group: on the most complete replica, whether that one runs or not.
  */
 @NullMarked
 public record DamagedReplicas(GroupSnapshot group) {
@@ -61,10 +62,11 @@ public record DamagedReplicas(GroupSnapshot group) {
 
     /** Returns the value of --lost that chooses a member. */
     public String namesExcept(String member) {
-        return memberIds().stream()
-                .filter(id -> !id.equals(member))
-                .map(Members::nameOf)
-                .collect(Collectors.joining(","));
+        return names(memberIds().stream().filter(id -> !id.equals(member)));
+    }
+
+    private static String names(Stream<String> ids) {
+        return ids.map(Members::nameOf).collect(Collectors.joining(","));
     }
 
     /** Whether replicas that have lost only their terms can learn them now, and then complete a majority. */
@@ -81,28 +83,38 @@ public record DamagedReplicas(GroupSnapshot group) {
         return members.stream().filter(id -> group.is(ReplicaHealth.VOTING, id)).count();
     }
 
-    /** Names the command that recovers the group; empty unless all members answer, and too many of them are damaged. */
+    /**
+     * Names the command that recovers the group; empty unless too many members are damaged or have lost their disks. Members whose nodes do
+     * not answer may return, and do not count.
+     */
     public Optional<String> advice() {
         List<String> members = memberIds();
         List<String> damaged =
                 members.stream().filter(id -> log(id).isPresent()).toList();
+        List<String> emptied = members.stream().filter(group::hasLostDisk).toList();
         long voting = countVoting(members);
+        boolean areAllKnown = voting + damaged.size() + emptied.size() == members.size();
         if (members.size() < 2
                 || 2 * voting > members.size()
-                || voting + damaged.size() < members.size()
+                || (!areAllKnown && 2 * emptied.size() < members.size())
                 || isMajorityReturning()) {
             return Optional.empty();
+        }
+        String lostDisks = emptied.size() + " of the " + members.size() + " replicas of group " + group.id()
+                + " are gone, because their nodes run with new, empty disks (" + names(emptied.stream())
+                + "). If you can put the former disks back, nothing is lost";
+        if (damaged.isEmpty()) {
+            // Without an id, the command also recovers the other groups of these disks.
+            return Optional.of(lostDisks + ". Otherwise " + readThePlan("--lost " + names(emptied.stream())));
         }
         Optional<String> survivor = candidates().stream().findFirst();
         LogEnd kept = survivor.flatMap(group::replica).map(LogEnd::ofIntactPart).orElse(LogEnd.NONE);
         boolean hasLaterWrites = damaged.stream()
                 .flatMap(id -> group.replica(id).stream())
                 .anyMatch(replica -> LogEnd.of(replica).isAfter(kept));
-        String lost = damaged.stream()
-                .filter(id -> !survivor.equals(Optional.of(id)))
-                .map(Members::nameOf)
-                .collect(Collectors.joining(","));
-        return Optional.of(damaged.size() + " of the " + members.size() + " replicas of group " + group.id()
+        String lost = names(
+                Stream.concat(damaged.stream(), emptied.stream()).filter(id -> !survivor.equals(Optional.of(id))));
+        return Optional.of((emptied.isEmpty() ? "" : lostDisks + ". ") + damaged.size() + " of the " + members.size() + " replicas of group " + group.id()
                 + " have stopped because they are damaged"
                 + (hasLaterWrites ? ", and no replica is known to have all writes" : "")
                 + survivor.flatMap(this::findLater)
@@ -110,7 +122,10 @@ public record DamagedReplicas(GroupSnapshot group) {
                                 + namesExcept(later) + "` keeps the later writes of " + Members.nameOf(later)
                                 + ", but may lose its damaged records. To give up those writes instead,")
                         .orElse(";")
-                + " read the plan of `moorage recover " + group.id() + (lost.isEmpty() ? "" : " --lost " + lost)
-                + "`, and repeat it with --accept-data-loss");
+                + " " + readThePlan(group.id() + (lost.isEmpty() ? "" : " --lost " + lost)));
+    }
+
+    private static String readThePlan(String arguments) {
+        return "read the plan of `moorage recover " + arguments + "`, and repeat it with --accept-data-loss";
     }
 }

@@ -145,6 +145,12 @@ public final class GroupSnapshot {
         return Optional.ofNullable(replicas.get(nodeId));
     }
 
+    /** Whether a member's node runs with another disk, and so under another id. That member returns only with its former disk. */
+    public boolean hasLostDisk(String memberId) {
+        return !nodes.containsKey(memberId)
+                && nodes.keySet().stream().map(Members::nameOf).anyMatch(Members.nameOf(memberId)::equals);
+    }
+
     /** Returns how many committed log entries the replica has to apply yet. */
     public long lag(ReplicaInfo replica) {
         return Math.max(0, description.getCommitIndex() - replica.getAppliedIndex());

@@ -4,6 +4,7 @@ import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.DeploymentStatus;
 import io.moorage.admin.membership.NodeLoss;
+import io.moorage.client.cluster.DamagedReplicas;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.Remedies;
@@ -129,12 +130,18 @@ final class ClusterConditions {
         if (!leaderless.isEmpty() && blocker.isPresent()) {
             conditions.set(Moorage.READY, false, blocker.get());
         } else if (!leaderless.isEmpty()) {
+            String advice = leaderless.stream()
+                    .flatMap(id -> round.snapshot.group(id).stream())
+                    .flatMap(group -> new DamagedReplicas(group).advice().stream())
+                    .findFirst()
+                    .map(text -> "; " + text)
+                    .orElse("");
             conditions.set(
                     Moorage.READY,
                     false,
                     podProblem.isPresent() ? Reason.PODS_NOT_RUNNING : Reason.GROUPS_NOT_READY,
                     podProblem.orElse(leaderless.size() + " of " + groups.size()
-                            + " groups have no leader, for example group " + leaderless.get(0)));
+                            + " groups have no leader, for example group " + leaderless.get(0)) + advice);
         } else if (!apiAnswers && round.apiRefusal.isPresent()) {
             conditions.set(Moorage.READY, false, Reason.PODS_REFUSED, round.apiRefusal.get());
         } else if (!apiAnswers) {

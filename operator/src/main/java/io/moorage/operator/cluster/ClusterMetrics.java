@@ -9,6 +9,7 @@ import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.GroupMember;
 import io.moorage.operator.common.ClusterMemories;
 import io.moorage.operator.common.ClusterMemories.Part;
+import io.moorage.operator.common.GroupMembers;
 import io.moorage.operator.common.Names;
 import java.time.Instant;
 import java.util.List;
@@ -95,7 +96,7 @@ final class ClusterMetrics {
                                 .noneMatch(member -> member.state().equals("Locked")))
                         .map(group -> Row.of(shown.tags.and("group", group.id()), group.leader() == null ? 0 : 1))),
                 true);
-        replica.register(members((tags, member) -> Stream.of(Row.of(tags.and("state", member.state()), 1))), true);
+        replica.register(members((tags, member) -> Stream.of(Row.of(tags.and("state", GroupMembers.stateLabel(member)), 1))), true);
         lag.register(
                 members((tags, member) -> Stream.ofNullable(member.lag()).map(entries -> Row.of(tags, entries))), true);
     }

@@ -9,6 +9,9 @@ import java.util.List;
 
 /** How the members of Raft groups appear in the statuses of StorageClusters and Volumes. */
 public final class GroupMembers {
+    private static final String UNREACHABLE = "Unreachable";
+    private static final String DISK_LOST = "DiskLost";
+
     /** A smaller lag comes and goes with every write; a status that showed it would be rewritten all the time. */
     private static final long MIN_LAG = ReplicaHealth.UP_TO_DATE.maxLag();
 
@@ -26,17 +29,22 @@ public final class GroupMembers {
                                 state(replica),
                                 group.leader().isEmpty() ? null : lag(group, replica),
                                 replica.getMissingExtents()))
-                        .orElseGet(() -> unreachable(Members.nameOf(id), id)))
+                        .orElseGet(() -> absent(Members.nameOf(id), id, group.hasLostDisk(id) ? DISK_LOST : UNREACHABLE)))
                 .toList();
     }
 
     /** A member about which nothing is known but its name. */
     public static GroupMember unreachable(GroupMember member) {
-        return unreachable(member.node(), member.nodeId());
+        return absent(member.node(), member.nodeId(), UNREACHABLE);
     }
 
-    private static GroupMember unreachable(String name, String nodeId) {
-        return new GroupMember(name, nodeId, "Unknown", "Unreachable", null, null);
+    private static GroupMember absent(String name, String nodeId, String state) {
+        return new GroupMember(name, nodeId, "Unknown", state, null, null);
+    }
+
+    /** Returns the label of a member's state in metrics. Alerts know only Unreachable for a replica that is away. */
+    public static String stateLabel(GroupMember member) {
+        return member.state().equals(DISK_LOST) ? UNREACHABLE : member.state();
     }
 
     public static int countReady(List<GroupMember> members) {

@@ -157,7 +157,8 @@ record VolumeAssessment(
                 : Optional.of(new Explanation(
                         Reason.NO_LEADER,
                         "its group " + group.id() + " has no leader with a majority; "
-                                + describeMembers(group, group.members().size())));
+                                + describeMembers(group, group.members().size())
+                                + group.recoveryAdvice()));
     }
 
     private static Optional<Explanation> degraded(

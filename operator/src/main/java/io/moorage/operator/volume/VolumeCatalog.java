@@ -2,6 +2,7 @@ package io.moorage.operator.volume;
 
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.DamagedReplicas;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.crds.Remedies;
@@ -143,6 +144,11 @@ public final class VolumeCatalog {
 
         boolean hasLeader() {
             return group.leader().isPresent();
+        }
+
+        /** A clause that names the command that recovers the group, to be appended to a message; "" if it may return by itself. */
+        String recoveryAdvice() {
+            return new DamagedReplicas(group).advice().map(advice -> "; " + advice).orElse("");
         }
 
         /** Name of the leader's node. */
