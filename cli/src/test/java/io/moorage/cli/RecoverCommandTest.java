@@ -30,7 +30,7 @@ class RecoverCommandTest {
     private static final String RECOVERED = """
             {"group": "lost", "survivor": "a.1", "losses": [], "recoveredAs": "new"}""";
     private static final String REFUSAL = """
-            {"type": "https://moorage.io/problems/unsafe", "status": 409, "detail": "group %s is not recovered"}""";
+            {"type": "https://moorage.io/problems/unsafe", "status": 409, "detail": "group ID is not recovered"}""";
 
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
     private final HttpServer server;
@@ -42,7 +42,7 @@ class RecoverCommandTest {
         server.createContext("/storage/groups/", exchange -> {
             String group = exchange.getRequestURI().getPath().split("/", -1)[3];
             boolean isLost = group.equals("lost");
-            reply(exchange, isLost ? 200 : 409, isLost ? RECOVERED : REFUSAL.formatted(group));
+            reply(exchange, isLost ? 200 : 409, isLost ? RECOVERED : REFUSAL.replace("ID", group));
         });
         server.start();
         environment = Map.of(

@@ -223,7 +223,8 @@ final class Housekeeping implements AutoCloseable {
         try (FreeingPace.Round round = pace.begin(rates.values())) {
             forEachReplica(replica -> {
                 int limit = round.limit(rates.getOrDefault(replica, 0.0));
-                replica.maintain(isAuditDue, records, raft.isStateCurrent(replica.group()), isScarce, limit, round::endStep);
+                replica.maintain(
+                        isAuditDue, records, raft.isStateCurrent(replica.group()), isScarce, limit, round::endStep);
             });
         }
     }

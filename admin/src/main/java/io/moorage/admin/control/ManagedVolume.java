@@ -168,7 +168,8 @@ public record ManagedVolume(
         String id = member.getNodeId();
         ReplicaInfo replica = group.replica(id).orElse(null);
         return replica == null
-                ? new ReplicaStatus(Members.nameOf(id), id, "unknown", -1, -1, group.hasLostDisk(id) ? "disk-lost" : "unreachable")
+                ? new ReplicaStatus(
+                        Members.nameOf(id), id, "unknown", -1, -1, group.hasLostDisk(id) ? "disk-lost" : "unreachable")
                 : new ReplicaStatus(
                         Members.nameOf(id),
                         id,

@@ -112,10 +112,8 @@ public final class RecoverCommand extends CliCommand {
 
     /** Names each group that was refused or has failed, with the exit code of the first. */
     private Failure summarize(List<Failure> failures, int answered) {
-        List<String> lines = failures.stream()
-                .map(Failure::getMessage)
-                .distinct()
-                .collect(Collectors.toCollection(ArrayList::new));
+        List<String> lines =
+                failures.stream().map(Failure::getMessage).distinct().collect(Collectors.toCollection(ArrayList::new));
         if (answered > 0) {
             lines.add(
                     acceptDataLoss

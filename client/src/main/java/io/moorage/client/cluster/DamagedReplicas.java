@@ -114,7 +114,8 @@ public record DamagedReplicas(GroupSnapshot group) {
                 .anyMatch(replica -> LogEnd.of(replica).isAfter(kept));
         String lost = names(
                 Stream.concat(damaged.stream(), emptied.stream()).filter(id -> !survivor.equals(Optional.of(id))));
-        return Optional.of((emptied.isEmpty() ? "" : lostDisks + ". ") + damaged.size() + " of the " + members.size() + " replicas of group " + group.id()
+        return Optional.of((emptied.isEmpty() ? "" : lostDisks + ". ") + damaged.size() + " of the " + members.size()
+                + " replicas of group " + group.id()
                 + " have stopped because they are damaged"
                 + (hasLaterWrites ? ", and no replica is known to have all writes" : "")
                 + survivor.flatMap(this::findLater)

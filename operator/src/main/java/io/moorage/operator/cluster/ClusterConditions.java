@@ -141,7 +141,8 @@ final class ClusterConditions {
                     false,
                     podProblem.isPresent() ? Reason.PODS_NOT_RUNNING : Reason.GROUPS_NOT_READY,
                     podProblem.orElse(leaderless.size() + " of " + groups.size()
-                            + " groups have no leader, for example group " + leaderless.get(0)) + advice);
+                                    + " groups have no leader, for example group " + leaderless.get(0))
+                            + advice);
         } else if (!apiAnswers && round.apiRefusal.isPresent()) {
             conditions.set(Moorage.READY, false, Reason.PODS_REFUSED, round.apiRefusal.get());
         } else if (!apiAnswers) {

@@ -96,7 +96,9 @@ final class ClusterMetrics {
                                 .noneMatch(member -> member.state().equals("Locked")))
                         .map(group -> Row.of(shown.tags.and("group", group.id()), group.leader() == null ? 0 : 1))),
                 true);
-        replica.register(members((tags, member) -> Stream.of(Row.of(tags.and("state", GroupMembers.stateLabel(member)), 1))), true);
+        replica.register(
+                members((tags, member) -> Stream.of(Row.of(tags.and("state", GroupMembers.stateLabel(member)), 1))),
+                true);
         lag.register(
                 members((tags, member) -> Stream.ofNullable(member.lag()).map(entries -> Row.of(tags, entries))), true);
     }

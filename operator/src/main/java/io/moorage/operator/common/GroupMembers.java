@@ -29,7 +29,8 @@ public final class GroupMembers {
                                 state(replica),
                                 group.leader().isEmpty() ? null : lag(group, replica),
                                 replica.getMissingExtents()))
-                        .orElseGet(() -> absent(Members.nameOf(id), id, group.hasLostDisk(id) ? DISK_LOST : UNREACHABLE)))
+                        .orElseGet(
+                                () -> absent(Members.nameOf(id), id, group.hasLostDisk(id) ? DISK_LOST : UNREACHABLE)))
                 .toList();
     }
 

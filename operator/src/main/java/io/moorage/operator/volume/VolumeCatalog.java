@@ -148,7 +148,10 @@ public final class VolumeCatalog {
 
         /** A clause that names the command that recovers the group, to be appended to a message; "" if it may return by itself. */
         String recoveryAdvice() {
-            return new DamagedReplicas(group).advice().map(advice -> "; " + advice).orElse("");
+            return new DamagedReplicas(group)
+                    .advice()
+                    .map(advice -> "; " + advice)
+                    .orElse("");
         }
 
         /** Name of the leader's node. */

@@ -138,7 +138,8 @@ final class VolumeLocator {
         Optional<List<io.moorage.protocol.v1.Volume>> volumes = currentVolumes(group.id());
         if (volumes.isEmpty()) {
             return new VolumeLocation.Unavailable(
-                    Reason.GROUP_UNAVAILABLE, "its group " + group.id() + " has no leader with a majority" + group.recoveryAdvice());
+                    Reason.GROUP_UNAVAILABLE,
+                    "its group " + group.id() + " has no leader with a majority" + group.recoveryAdvice());
         }
         volumes.get().forEach(group::put);
         Optional<io.moorage.protocol.v1.Volume> found = group.volume(volumeId);

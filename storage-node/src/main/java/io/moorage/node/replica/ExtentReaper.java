@@ -208,7 +208,13 @@ final class ExtentReaper {
      * @param limit most extents of each kind
      * @return whether it has met that limit
      */
-    boolean reap(boolean isStateCurrent, boolean spaceIsScarce, Runnable endStep, LongSupplier version, int limit, Freeing freeing)
+    boolean reap(
+            boolean isStateCurrent,
+            boolean spaceIsScarce,
+            Runnable endStep,
+            LongSupplier version,
+            int limit,
+            Freeing freeing)
             throws IOException {
         long nowMs = nowMs();
         long graceMs = options.readerGrace().toMillis();

@@ -397,13 +397,20 @@ final class ExtentReconciler {
     }
 
     /** See {@link Replica#maintain}. */
-    void maintain(boolean beginsAudit, int auditRecords, boolean isStateCurrent, boolean spaceIsScarce, int limit, Runnable endStep)
+    void maintain(
+            boolean beginsAudit,
+            int auditRecords,
+            boolean isStateCurrent,
+            boolean spaceIsScarce,
+            int limit,
+            Runnable endStep)
             throws IOException {
         boolean awaitsReplay = awaited != null && nanoTime.getAsLong() - openedNanos < REPLAY_PATIENCE_NANOS;
         audit.round(beginsAudit, auditRecords, awaitsReplay);
         // Before extents are freed that the state of the former inventory has.
         saveInventory(Inventory.MAX_MISSING);
-        boolean hasMore = reaper.reap(isStateCurrent, spaceIsScarce, endStep, this::version, limit, this::freeIfUnreferenced);
+        boolean hasMore =
+                reaper.reap(isStateCurrent, spaceIsScarce, endStep, this::version, limit, this::freeIfUnreferenced);
         // Holes wait only behind a backlog. At a slower pace they would pile up until the deadline.
         extents.reclaim(spaceIsScarce, hasMore && limit == FreeingPace.MAX_LIMIT);
     }

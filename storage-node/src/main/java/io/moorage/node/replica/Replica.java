@@ -438,7 +438,13 @@ public final class Replica {
      * @param limit how many released extents it may free, and how many others
      * @param endStep called after each extent; it may pause
      */
-    public void maintain(boolean beginsAudit, int auditRecords, boolean isStateCurrent, boolean spaceIsScarce, int limit, Runnable endStep)
+    public void maintain(
+            boolean beginsAudit,
+            int auditRecords,
+            boolean isStateCurrent,
+            boolean spaceIsScarce,
+            int limit,
+            Runnable endStep)
             throws IOException {
         if (lifecycle.isWorking()) {
             stateDirectory.copyManifest();

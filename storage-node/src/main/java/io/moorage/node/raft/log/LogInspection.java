@@ -261,7 +261,8 @@ public final class LogInspection {
     }
 
     private Optional<Problem> inspect(UUID group, ReplicaData data) throws IOException {
-        boolean isAccepted = accepted.remove(group) || Files.exists(locate(logs, group).resolve(CONSENT));
+        boolean isAccepted =
+                accepted.remove(group) || Files.exists(locate(logs, group).resolve(CONSENT));
         if (isAlone
                 || LogFloors.read(directory, group)
                         .filter(LogFloors.Floor::isOnlyCopy)

@@ -113,7 +113,10 @@ public final class QuorumLossRecovery {
             List<RaftPeer> members =
                     log.getMembersList().stream().map(RatisClient::peer).toList();
             requireNoMajority(group, members, List.of(), own, excluded);
-            LOG.warn("group {}: superseding it by group {}, which salvages this node's damaged replica", group, successor);
+            LOG.warn(
+                    "group {}: superseding it by group {}, which salvages this node's damaged replica",
+                    group,
+                    successor);
             stopped.acceptLoss(group);
             Succession succession = superseded.record(new Succession(group, successor, log.getLastIndex() + 1));
             stopped.stopForRecovery(group);
