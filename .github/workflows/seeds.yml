@@ -26,6 +26,7 @@ jobs:
           - {name: mount-drill, run: bench/mount-drill.sh, root: true}
           - {name: mount-postgres, run: "PATH=/usr/lib/postgresql/16/bin:$PATH bench/mount-postgres.sh", root: true, packages: postgresql-16}
           - {name: nemesis, run: SEED=$RANDOM bench/nemesis.sh, root: true}
+          - {name: recover-command, run: bench/recovery.py, root: true}
           - {name: recovery, run: bench/damage.sh 1800 $(date +%s) RECOVERY}
           - {name: resume, run: bench/resume.sh}
           - {name: second-site, run: bench/second-site.sh docs}
