@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.moorage.sdk.http.AnswerOrigin;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -80,8 +81,11 @@ class RecoverCommandTest {
                 new Console(InputStream.nullInputStream(), stream, stream, false), environment, arguments);
     }
 
+    @SuppressWarnings("deprecation") // The client accepts only answers with the mark of an API server.
     private static void reply(HttpExchange exchange, int status, String json) throws IOException {
         try (exchange) {
+            String port = Integer.toString(exchange.getRemoteAddress().getPort());
+            exchange.getResponseHeaders().add(AnswerOrigin.HEADER, port);
             exchange.sendResponseHeaders(status, 0);
             exchange.getResponseBody().write(json.getBytes(UTF_8));
         }
