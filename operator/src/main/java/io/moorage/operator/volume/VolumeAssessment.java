@@ -44,14 +44,13 @@ record VolumeAssessment(
 
     /** The volume cannot be found or created. */
     static VolumeAssessment unavailable(Explanation why) {
+        return unavailable(why, Optional.empty());
+    }
+
+    /** @param group present if its members are known, although it cannot name its volumes */
+    static VolumeAssessment unavailable(Explanation why, Optional<GroupVolumes> group) {
         return new VolumeAssessment(
-                Optional.empty(),
-                Optional.empty(),
-                false,
-                why,
-                Optional.empty(),
-                Optional.empty(),
-                NextRound.AFTER_BACK_OFF);
+                group, Optional.empty(), false, why, Optional.empty(), Optional.empty(), NextRound.AFTER_BACK_OFF);
     }
 
     static VolumeAssessment creating(GroupVolumes group, NextRound next, String message) {

@@ -110,7 +110,7 @@ final class VolumeLifecycle {
             return waiting;
         }
         if (location instanceof VolumeLocation.Unavailable unavailable) {
-            return Optional.of(VolumeAssessment.unavailable(unavailable.why()));
+            return Optional.of(VolumeAssessment.unavailable(unavailable.why(), unavailable.group()));
         } else if (location instanceof VolumeLocation.Existing existing) {
             return Optional.of(update(volume, cluster, existing, paused));
         } else if (location instanceof VolumeLocation.Outdated) {

@@ -45,7 +45,11 @@ final class VolumeLocator {
         record Selected(GroupVolumes group) implements VolumeLocation {}
 
         /** The volume cannot be found or created now. Try again with back-off. */
-        record Unavailable(Explanation why) implements VolumeLocation {
+        record Unavailable(Explanation why, Optional<GroupVolumes> group) implements VolumeLocation {
+            Unavailable(Explanation why) {
+                this(why, Optional.empty());
+            }
+
             Unavailable(Reason reason, String message) {
                 this(new Explanation(reason, message));
             }
@@ -138,8 +142,10 @@ final class VolumeLocator {
         Optional<List<io.moorage.protocol.v1.Volume>> volumes = currentVolumes(group.id());
         if (volumes.isEmpty()) {
             return new VolumeLocation.Unavailable(
-                    Reason.GROUP_UNAVAILABLE,
-                    "its group " + group.id() + " has no leader with a majority" + group.recoveryAdvice());
+                    new Explanation(
+                            Reason.GROUP_UNAVAILABLE,
+                            "its group " + group.id() + " has no leader with a majority" + group.recoveryAdvice()),
+                    group.hasLeader() ? Optional.empty() : Optional.of(group));
         }
         volumes.get().forEach(group::put);
         Optional<io.moorage.protocol.v1.Volume> found = group.volume(volumeId);
