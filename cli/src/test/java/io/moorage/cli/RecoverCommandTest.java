@@ -34,12 +34,13 @@ class RecoverCommandTest {
             {"type": "https://moorage.io/problems/unsafe", "status": 409, "detail": "group ID is not recovered"}""";
 
     private final ByteArrayOutputStream output = new ByteArrayOutputStream();
+    private volatile String groups = GROUPS;
     private final HttpServer server;
     private final Map<String, String> environment;
 
     RecoverCommandTest(@TempDir Path directory) throws IOException {
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/storage/groups", exchange -> reply(exchange, 200, GROUPS));
+        server.createContext("/storage/groups", exchange -> reply(exchange, 200, groups));
         server.createContext("/storage/groups/", exchange -> {
             String group = exchange.getRequestURI().getPath().split("/", -1)[3];
             boolean isLost = group.equals("lost");
@@ -73,6 +74,13 @@ class RecoverCommandTest {
     void repeatedRecoverySucceeds() {
         assertThat(moorage("recover", "former", "--accept-data-loss")).isZero();
         assertThat(output.toString(UTF_8)).contains("group former was recovered already, as group next");
+    }
+
+    @Test
+    void recoveryIsNotDoneWhileTheSurvivorIsDown() {
+        groups = "{\"items\": []}";
+        assertThat(moorage("recover", "--accept-data-loss")).isEqualTo(5);
+        assertThat(output.toString(UTF_8)).contains("start a node that has its disk");
     }
 
     private int moorage(String... arguments) {

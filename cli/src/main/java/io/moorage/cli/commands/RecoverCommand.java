@@ -50,20 +50,12 @@ public final class RecoverCommand extends CliCommand {
 
     @Override
     protected ExitCode run() throws IOException {
-        List<GroupInfo> known = session.client().cluster().groups();
-        List<String> affected = groups.isEmpty()
-                ? known.stream()
-                        .filter(RecoverCommand::mayNeedRecovery)
-                        .map(GroupInfo::id)
-                        .toList()
-                : groups.stream()
-                        .distinct()
-                        .filter(id -> !reportIfRecovered(id, known))
-                        .toList();
+        List<String> affected =
+                groups.isEmpty() ? findAffected() : groups.stream().distinct().toList();
         if (affected.isEmpty()) {
             session.printAnswer(
                     Map.of("items", List.of()),
-                    (groups.isEmpty() ? "every group has a majority; " : "") + "there is nothing to recover");
+                    "every group of the nodes that answer has a majority; there is nothing to recover");
             return ExitCode.DONE;
         }
         GroupInfo.Recovery body =
@@ -78,19 +70,35 @@ public final class RecoverCommand extends CliCommand {
                     print(answer);
                 }
             } catch (ApiException e) {
-                failures.add(Failure.of(e));
+                Failure failure = Failure.of(e);
+                if (failure.exitCode() != ExitCode.CONFLICT || !reportIfRecovered(id)) {
+                    failures.add(failure);
+                }
             }
         }
-        if (session.json() && !answers.isEmpty()) {
+        if (session.json() && (failures.isEmpty() || !answers.isEmpty())) {
             session.printJson(Map.of("items", answers));
         }
         if (!failures.isEmpty()) {
             throw summarize(failures, answers.size());
         }
-        if (!acceptDataLoss) {
+        if (!acceptDataLoss && !answers.isEmpty()) {
             throw Failure.of(ExitCode.CONFLICT, NOTHING_CHANGED);
         }
         return ExitCode.DONE;
+    }
+
+    private List<String> findAffected() throws IOException {
+        List<GroupInfo> known = session.client().cluster().groups();
+        if (known.isEmpty()) {
+            throw Failure.of(
+                    ExitCode.UNAVAILABLE,
+                    "no storage node that answers has a replica; start a node that has its disk, and repeat the command");
+        }
+        return known.stream()
+                .filter(RecoverCommand::mayNeedRecovery)
+                .map(GroupInfo::id)
+                .toList();
     }
 
     /** Stopped replicas name no members, so the server cannot tell whether they are a majority. The plan then says why they have stopped. */
@@ -102,12 +110,18 @@ public final class RecoverCommand extends CliCommand {
     }
 
     /** Lets a repeated command succeed if the group's successor works. */
-    private boolean reportIfRecovered(String id, List<GroupInfo> known) {
-        Optional<GroupInfo> successor = known.stream()
-                .filter(group -> group.formerIds().contains(id) && group.leader() != null)
-                .findFirst();
-        successor.ifPresent(group -> session.info("group " + id + " was recovered already, as group " + group.id()));
-        return successor.isPresent();
+    private boolean reportIfRecovered(String id) throws IOException {
+        try {
+            Optional<GroupInfo> successor = session.client().cluster().groups().stream()
+                    .filter(group -> group.formerIds().contains(id) && group.leader() != null)
+                    .findFirst();
+            successor.ifPresent(
+                    group -> session.info("group " + id + " was recovered already, as group " + group.id()));
+            return successor.isPresent();
+        } catch (ApiException e) {
+            // The refusal itself is reported then.
+            return false;
+        }
     }
 
     /** Names each group that was refused or has failed, with the exit code of the first. */
