@@ -330,6 +330,10 @@ class Round:
         self.insist(command, lambda _, said: "would continue" in said and "is not recovered" not in said)
         command.append("--accept-data-loss")
         self.meet_mishap(command)
+        if disaster.mishap == "kill-node":
+            # The command knows only the groups of the nodes that answer.
+            node = f"nodes/local-node-{disaster.returned[0]}"
+            await_condition("the killed node", lambda: self.cluster.resource(node).get("state") == "Ready")
         self.insist(command, lambda code, _: code == 0)
         self.insist(["status"], lambda code, _: code == 0)
         self.make_room()
