@@ -113,7 +113,7 @@ public record ManagedVolume(
      * @param role leader, follower, candidate, listener or unknown
      * @param lag committed log entries that it has to apply yet; -1 = unknown
      * @param missingExtents extents that it has to fetch yet; -1 = unknown
-     * @param state ready, catching-up, failed, joining, damaged, locked, rewriting, disk-lost or unreachable
+     * @param state ready, catching-up, failed, joining, damaged, locked, rewriting or unreachable
      */
     public record ReplicaStatus(String node, String nodeId, String role, long lag, long missingExtents, String state) {}
 
@@ -168,8 +168,7 @@ public record ManagedVolume(
         String id = member.getNodeId();
         ReplicaInfo replica = group.replica(id).orElse(null);
         return replica == null
-                ? new ReplicaStatus(
-                        Members.nameOf(id), id, "unknown", -1, -1, group.hasLostDisk(id) ? "disk-lost" : "unreachable")
+                ? new ReplicaStatus(Members.nameOf(id), id, "unknown", -1, -1, "unreachable")
                 : new ReplicaStatus(
                         Members.nameOf(id),
                         id,

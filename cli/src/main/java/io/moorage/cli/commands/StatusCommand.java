@@ -277,7 +277,7 @@ public final class StatusCommand extends CliCommand {
             remarks.add(replica.missingExtents() + " extents missing");
         }
         return replica.node()
-                + (state.equals("unreachable") || state.equals("disk-lost") ? "" : " " + replica.role())
+                + (state.equals("unreachable") ? "" : " " + replica.role())
                 + (remarks.isEmpty() ? "" : " (" + String.join(", ", remarks) + ")");
     }
 }

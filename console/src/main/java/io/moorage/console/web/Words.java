@@ -95,7 +95,7 @@ public final class Words {
     public static String tone(String state) {
         return switch (state.toLowerCase(Locale.ROOT)) {
             case "ready", "active", "primary", "added", "done" -> "good";
-            case "unavailable", "unreachable", "disk-lost", "failed", "damaged", "full", "removed", "fenced" -> "bad";
+            case "unavailable", "unreachable", "failed", "damaged", "full", "removed", "fenced" -> "bad";
             case "degraded",
                     "retrying",
                     "catching-up",
