@@ -344,12 +344,14 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Whether the group has a leader, and this node's state has reached that leader's term. Otherwise the state may lack acknowledged
-     * writes for any length of time, although its log has them.
+     * Whether the group has a leader, and this node's state has reached that leader's term and replayed the log with which it opened.
+     * Otherwise the state may lack acknowledged writes for any length of time, although its log has them.
      */
     public boolean isStateCurrent(UUID group) {
         DivisionInfo info = groups.division(group).getInfo();
-        return info.getLeaderId() != null
+        return info.isAlive()
+                && info.getLeaderId() != null
+                && groups.hasReplayed(group)
                 && groups.replica(group).store().position().term() == info.getCurrentTerm();
     }
 

@@ -75,6 +75,7 @@ final class GroupStateMachine extends BaseStateMachine {
 
     private volatile long nextSlownessWarningNanos = System.nanoTime();
     private final ReplayTimer replay = new ReplayTimer();
+    private final ReplayGoal replayGoal = new ReplayGoal();
 
     GroupStateMachine(LocalGroups groups, Replica replica) {
         this.groups = groups;
@@ -106,6 +107,10 @@ final class GroupStateMachine extends BaseStateMachine {
 
     ReadIndex readIndex() {
         return readIndex;
+    }
+
+    ReplayGoal replayGoal() {
+        return replayGoal;
     }
 
     Replica replica() {

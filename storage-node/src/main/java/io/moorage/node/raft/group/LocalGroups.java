@@ -9,6 +9,7 @@ import io.moorage.node.replica.Replica;
 import io.moorage.node.replica.ReplicaData;
 import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.rpc.CallException;
+import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.Timers;
@@ -35,6 +36,7 @@ import org.apache.ratis.proto.RaftProtos;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.statemachine.StateMachine;
 import org.apache.ratis.util.LifeCycle;
 import org.slf4j.Logger;
@@ -225,6 +227,16 @@ public final class LocalGroups implements AutoCloseable {
     /** @throws CallException GROUP_NOT_FOUND */
     public Proposer proposer(UUID group) {
         return machine(group).proposer();
+    }
+
+    /** See {@link ReplayGoal#isReached}. The replica's log must be open. @throws CallException GROUP_NOT_FOUND */
+    public boolean hasReplayed(UUID group) {
+        GroupStateMachine machine = machine(group);
+        GroupStore.Position applied = machine.replica().store().position();
+        return machine.replayGoal()
+                .isReached(
+                        TermIndex.valueOf(applied.term(), applied.index()),
+                        () -> division(group).getRaftLog().getLastEntryTermIndex());
     }
 
     /** See {@link ReadIndex#get}. @throws CallException GROUP_NOT_FOUND */
