@@ -182,6 +182,21 @@ class GroupRecoveryTest {
     }
 
     @Test
+    void runningSurvivorContinuesWithoutAnExtentFileThatHasVanished() throws Exception {
+        cluster.awaitApplied(group, 0);
+        cluster.stop(1);
+        cluster.stop(2);
+        await().atMost(LIMIT).until(() -> !snapshot().hasLeader(group));
+        Files.delete(
+                DiskDamage.find(cluster.directory(0, group), DiskDamage.EXTENTS).get(0));
+
+        GroupId successor = recover();
+        assertThat(get(cluster.client().store(withGroup(successor)), "f1", CallOptions.DEFAULT))
+                .isEqualTo(content(1));
+        assertThat(cluster.directory(0).resolve("raft/" + successor)).isDirectoryNotContaining("glob:**/accept-*");
+    }
+
+    @Test
     void acceptedLossOutlastsARestartAndCoversNoLaterDamage() throws Exception {
         put(volume, "damaged", content(1), strong());
         put(volume, "last", content(1), strong());

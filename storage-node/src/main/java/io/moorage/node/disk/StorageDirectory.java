@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * node.json              format version, node name, incarnation
  * node.json.copy         the same after a checksum; replaces a damaged node.json
  * lock                   locked by the process that uses the directory
- * raft/{group}/          Raft log of each replica; with a file accept-loss until a recovered, damaged replica has opened
+ * raft/{group}/          Raft log of each replica; with a file accept-loss or accept-missing-extents until a recovered replica has opened
  * groups/{group}/        state, extents and wrapped keys of each replica
  * locked/{group}/        Raft log of an encrypted replica, only while the node starts
  * lost/                  what a salvage has replaced, or could not use; kept for manual inspection

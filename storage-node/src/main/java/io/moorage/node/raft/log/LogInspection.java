@@ -49,6 +49,7 @@ public final class LogInspection {
     private static final String END = ".end";
 
     private static final String CONSENT = "accept-loss";
+    private static final String EXTENTS_CONSENT = "accept-missing-extents";
 
     static final String QUARANTINED = ".damaged";
     private static final String OPEN_SEGMENT = "log_inprogress_";
@@ -229,10 +230,17 @@ public final class LogInspection {
         DurableFiles.write(locate(logs, group).resolve(CONSENT), "");
     }
 
-    /** Ends the consent of {@link #acceptLoss} when the replica has opened, because it does not cover later damage. */
+    /** Like {@link #acceptLoss}, but only lets the replica open without extent files that it has lost. Other members may bring them back. */
+    public void acceptMissingExtents(UUID group) throws IOException {
+        DurableFiles.write(locate(logs, group).resolve(EXTENTS_CONSENT), "");
+    }
+
+    /** Ends the consents of a recovery when the replica has opened, because they do not cover later damage. */
     public static void forgetConsent(Path log) throws IOException {
-        if (Files.exists(log.resolve(CONSENT))) {
-            DurableFiles.delete(log.resolve(CONSENT));
+        for (String consent : List.of(CONSENT, EXTENTS_CONSENT)) {
+            if (Files.exists(log.resolve(consent))) {
+                DurableFiles.delete(log.resolve(consent));
+            }
         }
     }
 
@@ -297,7 +305,8 @@ public final class LogInspection {
             problem.ifPresent(obstacle -> data.damage().postpone(obstacle.reason()));
             files = new ReplicaFiles(directory, group, data);
         }
-        String lostExtents = isOnlyCopy && !isAccepted ? data.findLostExtents(recordedEnd >= 0) : "";
+        boolean mayLackExtents = isAccepted || Files.exists(locate(logs, group).resolve(EXTENTS_CONSENT));
+        String lostExtents = isOnlyCopy && !mayLackExtents ? data.findLostExtents(recordedEnd >= 0) : "";
         if (!lostExtents.isEmpty()) {
             return Optional.of(ofOnlyCopy(lostExtents));
         }
@@ -316,9 +325,7 @@ public final class LogInspection {
         } catch (IOException | RuntimeException e) {
             LOG.debug("a salvage has failed", e);
             return Optional.of(new Problem(
-                    reason + ", and its salvage has failed: " + Reasons.of(e)
-                            + "; restart the node when the cause is fixed",
-                    true));
+                    reason + ", and its salvage has failed: " + Reasons.of(e) + "; " + Reasons.NEEDS_RESTART, true));
         }
     }
 

@@ -302,6 +302,11 @@ public final class StoppedReplicas {
         inspection.acceptLoss(group);
     }
 
+    /** See {@link LogInspection#acceptMissingExtents}. */
+    public void acceptMissingExtents(UUID group) throws IOException {
+        inspection.acceptMissingExtents(group);
+    }
+
     /** Stops a replica if it runs, and keeps it from opening under its present id. */
     public void stopForRecovery(UUID group) throws IOException {
         suspend(group, Cause.FAILED, "it is being recovered");

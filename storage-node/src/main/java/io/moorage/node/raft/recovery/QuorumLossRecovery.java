@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
@@ -52,6 +53,8 @@ public final class QuorumLossRecovery {
     private final PeerClient peers;
     private final SupersessionCheck supersession;
     private final SupersededGroups superseded;
+    /** A monitor for each recovered group, so that a caller waits for the outcome of a thread that is finishing its recovery. */
+    private final Map<UUID, Object> finishing = new ConcurrentHashMap<>();
 
     public QuorumLossRecovery(
             LocalGroups groups,
@@ -94,7 +97,7 @@ public final class QuorumLossRecovery {
             throw unfinished(succession, Reasons.of(e) + "; the node continues by itself when that is fixed", e);
         }
         StoppedReplicas.Status status = stopped.status().get(succession.successor());
-        if (status != null && status.state() == ReplicaState.REPLICA_STATE_FAILED) {
+        if (status != null && status.state() != ReplicaState.REPLICA_STATE_LOCKED) {
             throw unfinished(succession, status.reason(), null);
         }
         return succession.successor();
@@ -134,6 +137,7 @@ public final class QuorumLossRecovery {
                 excluded);
         long index = nextIndex(division, replica);
         LOG.warn("group {}: superseding it by group {}, with this node as the only member", group, successor);
+        stopped.acceptMissingExtents(group);
         stopped.stopForRecovery(group);
         try {
             return superseded.record(new Succession(group, successor, index));
@@ -143,15 +147,25 @@ public final class QuorumLossRecovery {
         }
     }
 
-    /** Moves the files to the new group, and opens them as a start of the node would. Does nothing if they were moved before. */
     private void finish(Succession succession) throws IOException {
+        synchronized (finishing.computeIfAbsent(succession.group(), group -> new Object())) {
+            moveAndOpen(succession);
+        }
+    }
+
+    /** Moves the files to the new group, and opens them as a start of the node would. Does nothing if they were moved before. */
+    private void moveAndOpen(Succession succession) throws IOException {
         UUID successor = succession.successor();
         synchronized (membership) {
             if (!stopped.status().containsKey(succession.group())) {
                 return;
             }
-            superseded.moveFiles(succession, groups.self());
-            encrypted.keys().load(successor);
+            try {
+                superseded.moveFiles(succession, groups.self());
+            } finally {
+                // The keys may have moved before a failure, and the node forgets those of no known replica.
+                encrypted.keys().load(successor);
+            }
             stopped.movedTo(succession.group(), successor);
             if (encrypted.keys().isLocked(successor)) {
                 // The replica opens when the keys arrive.
@@ -164,8 +178,21 @@ public final class QuorumLossRecovery {
 
     /** Finishes the recoveries in which a step has failed. To be called every few seconds. Blocks during a salvage. */
     public void finishInterrupted() throws IOException {
+        IOException failure = null;
         for (Succession succession : interrupted()) {
-            finish(succession);
+            try {
+                finish(succession);
+            } catch (IOException | RuntimeException e) {
+                IOException named = new IOException("group " + succession.group() + ": " + Reasons.of(e), e);
+                if (failure == null) {
+                    failure = named;
+                } else {
+                    failure.addSuppressed(named);
+                }
+            }
+        }
+        if (failure != null) {
+            throw failure;
         }
     }
 
