@@ -3,9 +3,9 @@ package io.moorage.admin.membership;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.DamagedReplicas;
-import io.moorage.client.cluster.GroupShards;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
+import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.LogEnd;
 import io.moorage.protocol.stripe.ErasureCode;
@@ -85,11 +85,9 @@ public record GroupRecovery(
         losses.addAll(choices);
         Optional<ErasureCode> code = ErasureCode.of(group);
         if (code.isPresent()) {
-            // A member whose state is behind may not know its slot yet.
-            int surviving = isStateBehind ? 1 + behind.size() : completeShards;
-            if (surviving < code.get().data()) {
-                int incomplete = 1 + behind.size() - surviving;
-                losses.add("reads need " + code.get().data() + " shards and " + surviving + " survive"
+            if (completeShards < code.get().data()) {
+                int incomplete = 1 + behind.size() - completeShards;
+                losses.add("reads need " + code.get().data() + " shards and " + completeShards + " survive"
                         + (incomplete > 0
                                 ? ", without " + incomplete + " on members that are still rebuilding theirs"
                                 : "")
@@ -194,7 +192,9 @@ public record GroupRecovery(
                 continues.hasClosedLog() ? end.index() : continues.getCommitIndex(),
                 isStateBehind,
                 continues.getMissingExtents(),
-                group.shards().map(GroupShards::countComplete).orElse(0),
+                group.shards()
+                        .map(shards -> isStateBehind ? countMissingNothing(group, continues) : shards.countComplete())
+                        .orElse(0),
                 isStateBehind ? 0 : continues.getVolumes(),
                 continues.hasClosedLog(),
                 damaged.memberIds().stream()
@@ -202,6 +202,15 @@ public record GroupRecovery(
                                 && group.replica(member).isPresent())
                         .map(member -> compare(damaged, member, continues))
                         .toList());
+    }
+
+    /** Counts the members that run and miss no extent. It stands in for the complete slots, which a state that is behind may not know yet. */
+    private static int countMissingNothing(GroupSnapshot group, ReplicaInfo survivor) {
+        return (int) DamagedReplicas.memberIdsOf(survivor).stream()
+                .filter(member -> group.is(ReplicaHealth.VOTING, member))
+                .flatMap(member -> group.replica(member).stream())
+                .filter(replica -> replica.getMissingExtents() == 0)
+                .count();
     }
 
     /** Says in a clause why a replica of a group without a leader has stopped; empty if none has. */

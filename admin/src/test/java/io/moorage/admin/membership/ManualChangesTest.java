@@ -9,10 +9,13 @@ import io.moorage.client.cluster.DamagedReplicas;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
+import io.moorage.protocol.v1.NodeState;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Role;
@@ -234,6 +237,64 @@ class ManualChangesTest {
                 .isEmpty();
         assertThat(advice(new ClusterSnapshot(List.of(withNewDisk("a"), node("b", ready(THREE)), survivor))))
                 .isEmpty();
+    }
+
+    @Test
+    void formerDisksAreAdvisedOnlyIfTheyMakeAMajority() {
+        NodeReport survivor = node("c", ready(THREE).setLastLogTerm(3).setLastLogIndex(50));
+        ClusterSnapshot emptied = new ClusterSnapshot(List.of(withNewDisk("a"), withNewDisk("b"), survivor));
+        assertThat(needsFormerDisks(emptied)).isTrue();
+        assertThat(advice(emptied).orElseThrow()).contains("one node at a time", "keep the new disks");
+
+        ClusterSnapshot tooFew =
+                new ClusterSnapshot(List.of(withNewDisk("a"), node("b", damaged(90, 90)), node("c", damaged(90, 90))));
+        assertThat(needsFormerDisks(tooFew)).isFalse();
+        assertThat(advice(tooFew).orElseThrow()).contains("empty disks (a)").doesNotContain("nothing is lost");
+
+        for (ReplicaState state : List.of(ReplicaState.REPLICA_STATE_READY, ReplicaState.REPLICA_STATE_LOCKED)) {
+            NodeReport other = node("b", ready(THREE).setState(state));
+            assertThat(needsFormerDisks(new ClusterSnapshot(List.of(withNewDisk("a"), other, survivor))))
+                    .isFalse();
+        }
+    }
+
+    private static boolean needsFormerDisks(ClusterSnapshot cluster) {
+        return new DamagedReplicas(cluster.group(GROUP).orElseThrow()).needsFormerDisks();
+    }
+
+    @Test
+    void memberThatMissesExtentsIsNoShardWhileTheStateIsBehind() {
+        GroupId striped = new ErasureCode(2, 2).groupId(GROUP.uuid());
+        for (int missing : List.of(0, 1)) {
+            ReplicaInfo.Builder behind = ready(List.of("a.1", "b.1", "c.1", "d.1"))
+                    .setGroupId(striped.toBytes())
+                    .setLastLogTerm(3)
+                    .setLastLogIndex(50_001);
+            ClusterSnapshot cluster = new ClusterSnapshot(
+                    List.of(node("a", behind), node("b", behind.clone().setMissingExtents(missing))));
+            assertThat(GroupRecovery.plan(cluster, striped, Set.of("c", "d")).losses())
+                    .filteredOn(loss -> loss.contains("reads need 2 shards and 1 survive"))
+                    .hasSize(missing);
+        }
+    }
+
+    @Test
+    void fullDiskNeedsARestartOnlyIfTheReplicaSaysSo() {
+        assertThat(adviceOnFullDisk("no space")).endsWith("continues by itself");
+        assertThat(adviceOnFullDisk("no space; " + Reasons.NEEDS_RESTART)).endsWith("then restart the node");
+    }
+
+    private static String adviceOnFullDisk(String reason) {
+        ReplicaInfo stopped = ready(List.of())
+                .setState(ReplicaState.REPLICA_STATE_FAILED)
+                .setReason(reason)
+                .build();
+        NodeInfo full =
+                info("a", "1").toBuilder().setState(NodeState.NODE_STATE_FULL).build();
+        return new ClusterSnapshot(List.of(new NodeReport("a:1", Optional.of(full), List.of(stopped), "")))
+                .group(GROUP)
+                .flatMap(GroupSnapshot::fullDisk)
+                .orElseThrow();
     }
 
     private static NodeReport withNewDisk(String name) {

@@ -79,6 +79,13 @@ public record DamagedReplicas(GroupSnapshot group) {
         return returning > 0 && 2 * (returning + countVoting(members)) > members.size();
     }
 
+    /** Whether the group has no majority, and would have one with the former disks of the nodes that run with empty ones. */
+    public boolean needsFormerDisks() {
+        List<String> members = memberIds();
+        long emptied = members.stream().filter(group::hasLostDisk).count();
+        return emptied > 0 && group.hasLostMajority() && 2 * (countVoting(members) + emptied) > members.size();
+    }
+
     private long countVoting(List<String> members) {
         return members.stream().filter(id -> group.is(ReplicaHealth.VOTING, id)).count();
     }
@@ -102,10 +109,16 @@ public record DamagedReplicas(GroupSnapshot group) {
         }
         String lostDisks = emptied.size() + " of the " + members.size() + " replicas of group " + group.id()
                 + " are gone, because their nodes run with new, empty disks (" + names(emptied.stream())
-                + "). If you can put the former disks back, nothing is lost";
+                + ")";
+        boolean canReturn = needsFormerDisks();
+        if (canReturn) {
+            lostDisks += ". If you can put the former disks back, one node at a time, nothing is lost;"
+                    + " keep the new disks, which other groups may use by now";
+        }
         if (damaged.isEmpty()) {
             // Without an id, the command also recovers the other groups of these disks.
-            return Optional.of(lostDisks + ". Otherwise " + readThePlan("--lost " + names(emptied.stream())));
+            return Optional.of(
+                    lostDisks + (canReturn ? ". Otherwise " : "; ") + readThePlan("--lost " + names(emptied.stream())));
         }
         Optional<String> survivor = candidates().stream().findFirst();
         LogEnd kept = survivor.flatMap(group::replica).map(LogEnd::ofIntactPart).orElse(LogEnd.NONE);

@@ -11,6 +11,7 @@ import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.DamagedReplicas;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
@@ -109,7 +110,20 @@ public final class GroupManager {
             }
         }
         Map<GroupId, String> waits = waits(plan, policy, snapshot, healing);
-        if (!busy && creation.waiting().isEmpty() && healing.isEmpty() && snapshot.isComplete()) {
+        // Replicas that move to the new disks would be gone when the former disks are put back.
+        List<GroupId> needFormerDisks = snapshot.groups().stream()
+                .filter(group -> new DamagedReplicas(group).needsFormerDisks())
+                .map(GroupSnapshot::id)
+                .toList();
+        needFormerDisks.forEach(
+                group -> waits.put(
+                        group,
+                        "it has lost its majority with its disks; no group is rebalanced until they are back or it is recovered"));
+        if (!busy
+                && creation.waiting().isEmpty()
+                && healing.isEmpty()
+                && snapshot.isComplete()
+                && needFormerDisks.isEmpty()) {
             List<MembershipStep> moves = balance(cluster, policy, snapshot);
             moves.forEach(step -> start(cluster, client, step, onTaskEnd));
             busy = !moves.isEmpty();
