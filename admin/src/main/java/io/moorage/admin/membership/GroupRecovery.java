@@ -3,14 +3,15 @@ package io.moorage.admin.membership;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.DamagedReplicas;
-import io.moorage.client.cluster.GroupShards;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
+import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.LogEnd;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.protocol.v1.ReplicaState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,8 @@ import java.util.stream.Stream;
  * @param lastLogIndex index at the end of the survivor's log; later entries are lost even if they were acknowledged
  * @param commitIndex last entry that the survivor knows to be committed; the entries after it in its log take effect,
  *     too
+ * @param isStateBehind whether the survivor's log has entries that its state lacks, as after a kill. Only the state counts
+ *     extents, shards and volumes
  * @param missingExtents extents that the survivor's state refers to and it has no good copy of: these files cannot be
  *     read
  * @param completeShards in a striped group, the slots of which a member that answers has all shards
@@ -49,6 +52,7 @@ public record GroupRecovery(
         long lastLogTerm,
         long lastLogIndex,
         long commitIndex,
+        boolean isStateBehind,
         long missingExtents,
         int completeShards,
         long volumes,
@@ -73,6 +77,10 @@ public record GroupRecovery(
         } else if (lastLogIndex > commitIndex) {
             losses.add("up to " + (lastLogIndex - commitIndex) + " log entries behind index " + commitIndex
                     + " take effect, though some may never have been acknowledged");
+        }
+        if (isStateBehind) {
+            losses.add(survivor + " applies the rest of its log when the group continues, and learns only then whether"
+                    + " it has the contents of all files; `moorage fsck` then names those that cannot be read");
         }
         losses.addAll(choices);
         Optional<ErasureCode> code = ErasureCode.of(group);
@@ -109,15 +117,20 @@ public record GroupRecovery(
         if (cluster.successors().containsKey(id)) {
             throw unsafe(
                     id,
-                    "it was recovered already, as group " + cluster.successors().get(id));
+                    "it was recovered already, as group " + cluster.successors().get(id)
+                            + explainStop(cluster, cluster.current(id))
+                                    .map(why -> ", which does not run yet: " + why)
+                                    .orElse(""));
         }
         GroupSnapshot group = cluster.group(id)
                 .filter(each -> !new DamagedReplicas(each).memberIds().isEmpty()
                         || each.replicas().values().stream().anyMatch(replica -> replica.getMembersCount() > 0))
-                .orElseThrow(() -> new MoorageException(
-                        ErrorCode.ERROR_CODE_GROUP_NOT_FOUND,
-                        "no storage node that answers has a replica from which group " + id
-                                + " could continue: bring back the disk of one of its members"));
+                .orElseThrow(() -> explainStop(cluster, id)
+                        .map(why -> unsafe(id, why + "; make that replica work first"))
+                        .orElseGet(() -> new MoorageException(
+                                ErrorCode.ERROR_CODE_GROUP_NOT_FOUND,
+                                "no storage node that answers has a replica from which group " + id
+                                        + " could continue: bring back the disk of one of its members")));
         Map<String, ReplicaInfo> replicas = new TreeMap<>(group.replicas());
         replicas.values().removeIf(replica -> replica.getMembersCount() == 0);
         if (group.leader().isPresent()) {
@@ -157,6 +170,13 @@ public record GroupRecovery(
         String survivor = chooseSurvivor(damaged, lost);
         ReplicaInfo continues = group.replicas().get(survivor);
         LogEnd end = LogEnd.of(continues);
+        if (!continues.hasClosedLog() && LogEnd.isEmpty(continues)) {
+            throw unsafe(
+                    id,
+                    "the replica on " + survivor
+                            + " has never received a log entry: bring back the disk of another member");
+        }
+        boolean isStateBehind = !continues.hasClosedLog() && continues.getAppliedIndex() < end.index();
         List<String> others = DamagedReplicas.memberIdsOf(continues).stream()
                 .filter(member -> !member.equals(survivor))
                 .sorted()
@@ -170,15 +190,39 @@ public record GroupRecovery(
                 end.term(),
                 end.index(),
                 continues.hasClosedLog() ? end.index() : continues.getCommitIndex(),
+                isStateBehind,
                 continues.getMissingExtents(),
-                group.shards().map(GroupShards::countComplete).orElse(0),
-                continues.getVolumes(),
+                group.shards()
+                        .map(shards -> isStateBehind ? countMissingNothing(group, continues) : shards.countComplete())
+                        .orElse(0),
+                isStateBehind ? 0 : continues.getVolumes(),
                 continues.hasClosedLog(),
                 damaged.memberIds().stream()
                         .filter(member -> !member.equals(survivor)
                                 && group.replica(member).isPresent())
                         .map(member -> compare(damaged, member, continues))
                         .toList());
+    }
+
+    /** Counts the members that run and miss no extent. It stands in for the complete slots, which a state that is behind may not know yet. */
+    private static int countMissingNothing(GroupSnapshot group, ReplicaInfo survivor) {
+        return (int) DamagedReplicas.memberIdsOf(survivor).stream()
+                .filter(member -> group.is(ReplicaHealth.VOTING, member))
+                .flatMap(member -> group.replica(member).stream())
+                .filter(replica -> replica.getMissingExtents() == 0)
+                .count();
+    }
+
+    /** Says in a clause why a replica of a group without a leader has stopped; empty if none has. */
+    private static Optional<String> explainStop(ClusterSnapshot cluster, GroupId id) {
+        return cluster.group(id)
+                .filter(group -> group.leader().isEmpty())
+                .flatMap(group -> group.fullDisk()
+                        .or(() -> group.replicas().entrySet().stream()
+                                .filter(each -> each.getValue().getState() == ReplicaState.REPLICA_STATE_FAILED)
+                                .map(each -> "its replica on " + each.getKey() + " has stopped: "
+                                        + each.getValue().getReason())
+                                .findFirst()));
     }
 
     /** Takes the most complete replica that is not named as lost, and refuses it if another one would only keep more. */

@@ -9,10 +9,13 @@ import io.moorage.client.cluster.DamagedReplicas;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
+import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
+import io.moorage.protocol.v1.NodeState;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.Role;
@@ -146,6 +149,19 @@ class ManualChangesTest {
     }
 
     @Test
+    void recoveryJudgesAReplicaByItsLog() {
+        ReplicaInfo.Builder empty = ready(THREE).setCommitIndex(0).setAppliedIndex(0);
+        assertUnsafe(
+                () -> GroupRecovery.plan(new ClusterSnapshot(List.of(node("a", empty))), GROUP, Set.of("b", "c")),
+                "never received a log entry");
+
+        ReplicaInfo.Builder killed = empty.setLastLogTerm(3).setLastLogIndex(90);
+        assertThat(GroupRecovery.plan(new ClusterSnapshot(List.of(node("a", killed))), GROUP, Set.of("b", "c"))
+                        .losses())
+                .anyMatch(loss -> loss.startsWith("a.1 applies the rest of its log"));
+    }
+
+    @Test
     void recoveryProposesAStoppedReplicaThatKeepsMore() {
         ClusterSnapshot cluster = withLaggingMember(damaged(90, 90), damaged(90, 70));
         assertThat(advice(cluster).orElseThrow()).contains("--lost b`");
@@ -203,6 +219,86 @@ class ManualChangesTest {
                     List.of(node("a", stopped), node("b", damaged(91, 0)), node("c", damaged(40, 0))));
             assertUnsafe(() -> GroupRecovery.plan(withDamaged, GROUP, Set.of("a", "c")), "a.1 is not damaged");
         }
+    }
+
+    @Test
+    void nodesWithEmptyDisksCountAsLostAndSilentOnesDoNot() {
+        NodeReport survivor = node("c", ready(THREE).setLastLogTerm(3).setLastLogIndex(50));
+        ClusterSnapshot emptied = new ClusterSnapshot(List.of(withNewDisk("a"), withNewDisk("b"), survivor));
+        assertThat(advice(emptied).orElseThrow()).contains("empty disks (a,b)", "`moorage recover --lost a,b`");
+        assertThat(GroupRecovery.plan(emptied, GROUP, Set.of("a", "b")).survivor())
+                .isEqualTo("c.1");
+
+        ClusterSnapshot mixed = new ClusterSnapshot(List.of(withNewDisk("a"), node("b", damaged(90, 90)), survivor));
+        assertThat(advice(mixed).orElseThrow()).contains("empty disks (a)", "are damaged", GROUP + " --lost a`");
+        assertThat(GroupRecovery.plan(mixed, GROUP, Set.of("a")).survivor()).isEqualTo("b.1");
+
+        assertThat(advice(new ClusterSnapshot(List.of(withNewDisk("a"), survivor))))
+                .isEmpty();
+        assertThat(advice(new ClusterSnapshot(List.of(withNewDisk("a"), node("b", ready(THREE)), survivor))))
+                .isEmpty();
+    }
+
+    @Test
+    void formerDisksAreAdvisedOnlyIfTheyMakeAMajority() {
+        NodeReport survivor = node("c", ready(THREE).setLastLogTerm(3).setLastLogIndex(50));
+        ClusterSnapshot emptied = new ClusterSnapshot(List.of(withNewDisk("a"), withNewDisk("b"), survivor));
+        assertThat(needsFormerDisks(emptied)).isTrue();
+        assertThat(advice(emptied).orElseThrow()).contains("one node at a time", "keep the new disks");
+
+        ClusterSnapshot tooFew =
+                new ClusterSnapshot(List.of(withNewDisk("a"), node("b", damaged(90, 90)), node("c", damaged(90, 90))));
+        assertThat(needsFormerDisks(tooFew)).isFalse();
+        assertThat(advice(tooFew).orElseThrow()).contains("empty disks (a)").doesNotContain("nothing is lost");
+
+        for (ReplicaState state : List.of(ReplicaState.REPLICA_STATE_READY, ReplicaState.REPLICA_STATE_LOCKED)) {
+            NodeReport other = node("b", ready(THREE).setState(state));
+            assertThat(needsFormerDisks(new ClusterSnapshot(List.of(withNewDisk("a"), other, survivor))))
+                    .isFalse();
+        }
+    }
+
+    private static boolean needsFormerDisks(ClusterSnapshot cluster) {
+        return new DamagedReplicas(cluster.group(GROUP).orElseThrow()).needsFormerDisks();
+    }
+
+    @Test
+    void memberThatMissesExtentsIsNoShardWhileTheStateIsBehind() {
+        GroupId striped = new ErasureCode(2, 2).groupId(GROUP.uuid());
+        for (int missing : List.of(0, 1)) {
+            ReplicaInfo.Builder behind = ready(List.of("a.1", "b.1", "c.1", "d.1"))
+                    .setGroupId(striped.toBytes())
+                    .setLastLogTerm(3)
+                    .setLastLogIndex(50_001);
+            ClusterSnapshot cluster = new ClusterSnapshot(
+                    List.of(node("a", behind), node("b", behind.clone().setMissingExtents(missing))));
+            assertThat(GroupRecovery.plan(cluster, striped, Set.of("c", "d")).losses())
+                    .filteredOn(loss -> loss.contains("reads need 2 shards and 1 survive"))
+                    .hasSize(missing);
+        }
+    }
+
+    @Test
+    void fullDiskNeedsARestartOnlyIfTheReplicaSaysSo() {
+        assertThat(adviceOnFullDisk("no space")).endsWith("continues by itself");
+        assertThat(adviceOnFullDisk("no space; " + Reasons.NEEDS_RESTART)).endsWith("then restart the node");
+    }
+
+    private static String adviceOnFullDisk(String reason) {
+        ReplicaInfo stopped = ready(List.of())
+                .setState(ReplicaState.REPLICA_STATE_FAILED)
+                .setReason(reason)
+                .build();
+        NodeInfo full =
+                info("a", "1").toBuilder().setState(NodeState.NODE_STATE_FULL).build();
+        return new ClusterSnapshot(List.of(new NodeReport("a:1", Optional.of(full), List.of(stopped), "")))
+                .group(GROUP)
+                .flatMap(GroupSnapshot::fullDisk)
+                .orElseThrow();
+    }
+
+    private static NodeReport withNewDisk(String name) {
+        return new NodeReport(name + ":1", Optional.of(info(name, "2")), List.of(), "");
     }
 
     private static Optional<String> advice(ClusterSnapshot cluster) {

@@ -2,6 +2,7 @@ package io.moorage.client.cluster;
 
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Emigrant;
@@ -59,14 +60,16 @@ public final class GroupSnapshot {
     public Optional<String> fullDisk() {
         return replicas.entrySet().stream()
                 .filter(replica -> replica.getValue().getState() == ReplicaState.REPLICA_STATE_FAILED)
-                .flatMap(replica -> Stream.ofNullable(nodes.get(replica.getKey())))
-                .filter(NodeReport::isFull)
-                .flatMap(node -> node.info().stream())
-                .findFirst()
-                .map(
-                        node -> "the disk of node " + node.getName() + " is full ("
+                .flatMap(replica -> Stream.ofNullable(nodes.get(replica.getKey()))
+                        .filter(NodeReport::isFull)
+                        .flatMap(node -> node.info().stream())
+                        .map(node -> "the disk of node " + node.getName() + " is full ("
                                 + ByteSize.format(node.getFreeBytes())
-                                + " free): delete other files from that disk, or enlarge it; the node then continues by itself");
+                                + " free): delete other files from that disk, or enlarge it; "
+                                + (replica.getValue().getReason().contains(Reasons.NEEDS_RESTART)
+                                        ? "then restart the node"
+                                        : "the node then continues by itself")))
+                .findFirst();
     }
 
     public GroupKeys keys() {
@@ -143,6 +146,12 @@ public final class GroupSnapshot {
 
     public Optional<ReplicaInfo> replica(String nodeId) {
         return Optional.ofNullable(replicas.get(nodeId));
+    }
+
+    /** Whether a member's node runs with another disk, and so under another id. That member returns only with its former disk. */
+    public boolean hasLostDisk(String memberId) {
+        return !nodes.containsKey(memberId)
+                && nodes.keySet().stream().map(Members::nameOf).anyMatch(Members.nameOf(memberId)::equals);
     }
 
     /** Returns how many committed log entries the replica has to apply yet. */

@@ -44,14 +44,13 @@ record VolumeAssessment(
 
     /** The volume cannot be found or created. */
     static VolumeAssessment unavailable(Explanation why) {
+        return unavailable(why, Optional.empty());
+    }
+
+    /** @param group present if its members are known, although it cannot name its volumes */
+    static VolumeAssessment unavailable(Explanation why, Optional<GroupVolumes> group) {
         return new VolumeAssessment(
-                Optional.empty(),
-                Optional.empty(),
-                false,
-                why,
-                Optional.empty(),
-                Optional.empty(),
-                NextRound.AFTER_BACK_OFF);
+                group, Optional.empty(), false, why, Optional.empty(), Optional.empty(), NextRound.AFTER_BACK_OFF);
     }
 
     static VolumeAssessment creating(GroupVolumes group, NextRound next, String message) {
@@ -157,7 +156,8 @@ record VolumeAssessment(
                 : Optional.of(new Explanation(
                         Reason.NO_LEADER,
                         "its group " + group.id() + " has no leader with a majority; "
-                                + describeMembers(group, group.members().size())));
+                                + describeMembers(group, group.members().size())
+                                + group.recoveryAdvice()));
     }
 
     private static Optional<Explanation> degraded(

@@ -244,7 +244,7 @@ public final class RaftHost implements AutoCloseable {
 
     /** Describes the replicas that take no part in their groups. */
     public List<ReplicaInfo> describeStopped() {
-        List<ReplicaInfo> all = new ArrayList<>();
+        List<ReplicaInfo> all = new ArrayList<>(recovery.describeInterrupted());
         stopped.status().forEach((group, status) -> {
             ReplicaInfo.Builder info = stopped.describeLog(group).toBuilder()
                     .setGroupId(GroupId.bytes(group))
@@ -341,6 +341,18 @@ public final class RaftHost implements AutoCloseable {
 
     public boolean isLeader(UUID group) {
         return groups.division(group).getInfo().isLeader();
+    }
+
+    /**
+     * Whether the group has a leader, and this node's state has reached that leader's term and replayed the log with which it opened.
+     * Otherwise the state may lack acknowledged writes for any length of time, although its log has them.
+     */
+    public boolean isStateCurrent(UUID group) {
+        DivisionInfo info = groups.division(group).getInfo();
+        return info.isAlive()
+                && info.getLeaderId() != null
+                && groups.hasReplayed(group)
+                && groups.replica(group).store().position().term() == info.getCurrentTerm();
     }
 
     public long term(UUID group) {

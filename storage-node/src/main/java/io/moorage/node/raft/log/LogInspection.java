@@ -4,6 +4,7 @@ import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.replica.ReplicaData;
 import io.moorage.node.replica.StateDamage;
+import io.moorage.node.replica.StateDirectory;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.SystemFiles;
 import io.moorage.protocol.v1.Member;
@@ -47,6 +48,9 @@ public final class LogInspection {
     /** Suffix of the file, beside a group's log, with the last log index at an orderly stop. */
     private static final String END = ".end";
 
+    private static final String CONSENT = "accept-loss";
+    private static final String EXTENTS_CONSENT = "accept-missing-extents";
+
     static final String QUARANTINED = ".damaged";
     private static final String OPEN_SEGMENT = "log_inprogress_";
     private static final Pattern GROUP = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
@@ -89,7 +93,7 @@ public final class LogInspection {
         this.replicas = replicas;
         this.self = self;
         this.isAlone = isAlone;
-        this.acceptLoss = directory.root().resolve("accept-loss");
+        this.acceptLoss = directory.root().resolve(CONSENT);
     }
 
     /**
@@ -198,7 +202,8 @@ public final class LogInspection {
 
     private ReplicaFiles examine(UUID group, ReplicaData data) throws IOException {
         ReplicaFiles files = new ReplicaFiles(directory, group, data);
-        closedLogs.noteState(group, files.state().term(), files.state().index(), data.damage());
+        StateDirectory.Stored state = files.state();
+        closedLogs.noteState(group, state.term(), state.index(), state.damage().isEmpty(), data.damage());
         return files;
     }
 
@@ -217,9 +222,26 @@ public final class LogInspection {
         return Files.isDirectory(log) ? log : logs.resolve(group + QUARANTINED);
     }
 
-    /** Lets the next check of a group's only copy give up what it cannot salvage, as the file {@code accept-loss} does. */
-    public void acceptLoss(UUID group) {
-        accepted.add(group);
+    /**
+     * Lets the salvage of a closed replica give up what it cannot read, once a recovery has made it the only copy. The consent is a file in
+     * the directory of the log, so that it moves with the log, and outlasts restarts and failed salvages.
+     */
+    public void acceptLoss(UUID group) throws IOException {
+        DurableFiles.write(locate(logs, group).resolve(CONSENT), "");
+    }
+
+    /** Like {@link #acceptLoss}, but only lets the replica open without extent files that it has lost. Other members may bring them back. */
+    public void acceptMissingExtents(UUID group) throws IOException {
+        DurableFiles.write(locate(logs, group).resolve(EXTENTS_CONSENT), "");
+    }
+
+    /** Ends the consents of a recovery when the replica has opened, because they do not cover later damage. */
+    public static void forgetConsent(Path log) throws IOException {
+        for (String consent : List.of(CONSENT, EXTENTS_CONSENT)) {
+            if (Files.exists(log.resolve(consent))) {
+                DurableFiles.delete(log.resolve(consent));
+            }
+        }
     }
 
     /** Deletes a group's quarantined log. */
@@ -247,7 +269,8 @@ public final class LogInspection {
     }
 
     private Optional<Problem> inspect(UUID group, ReplicaData data) throws IOException {
-        boolean isAccepted = accepted.remove(group);
+        boolean isAccepted =
+                accepted.remove(group) || Files.exists(locate(logs, group).resolve(CONSENT));
         if (isAlone
                 || LogFloors.read(directory, group)
                         .filter(LogFloors.Floor::isOnlyCopy)
@@ -282,7 +305,8 @@ public final class LogInspection {
             problem.ifPresent(obstacle -> data.damage().postpone(obstacle.reason()));
             files = new ReplicaFiles(directory, group, data);
         }
-        String lostExtents = isOnlyCopy && !isAccepted ? data.findLostExtents(recordedEnd >= 0) : "";
+        boolean mayLackExtents = isAccepted || Files.exists(locate(logs, group).resolve(EXTENTS_CONSENT));
+        String lostExtents = isOnlyCopy && !mayLackExtents ? data.findLostExtents(recordedEnd >= 0) : "";
         if (!lostExtents.isEmpty()) {
             return Optional.of(ofOnlyCopy(lostExtents));
         }
@@ -301,9 +325,7 @@ public final class LogInspection {
         } catch (IOException | RuntimeException e) {
             LOG.debug("a salvage has failed", e);
             return Optional.of(new Problem(
-                    reason + ", and its salvage has failed: " + Reasons.of(e)
-                            + "; restart the node when the cause is fixed",
-                    true));
+                    reason + ", and its salvage has failed: " + Reasons.of(e) + "; " + Reasons.NEEDS_RESTART, true));
         }
     }
 

@@ -12,6 +12,7 @@ import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.LogEnd;
+import io.moorage.protocol.Reasons;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.Command;
@@ -30,6 +31,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
@@ -51,6 +53,8 @@ public final class QuorumLossRecovery {
     private final PeerClient peers;
     private final SupersessionCheck supersession;
     private final SupersededGroups superseded;
+    /** A monitor for each recovered group, so that a caller waits for the outcome of a thread that is finishing its recovery. */
+    private final Map<UUID, Object> finishing = new ConcurrentHashMap<>();
 
     public QuorumLossRecovery(
             LocalGroups groups,
@@ -70,62 +74,56 @@ public final class QuorumLossRecovery {
     }
 
     /**
-     * Recovers a group. Idempotent.
+     * Recovers a group. Idempotent. Blocks during a salvage.
      *
      * @param excluded ids of all other members, which confirms that the caller gives them up
      * @return the id of the new group
      * @throws CallException UNSAFE if a majority can be reached, another member has a longer log, or the other members are not
-     *     {@code excluded}
+     *     {@code excluded}; UNAVAILABLE if the recovery is recorded, but the new group does not run yet
      */
     public UUID recover(UUID group, Collection<String> excluded) throws IOException {
-        UUID successor;
+        Succession succession;
         // No group may be created or removed meanwhile.
         synchronized (membership) {
-            Optional<ClosedLog> damaged = stopped.closedLog(group);
-            if (damaged.isEmpty() || superseded.contains(group)) {
-                return recoverRunning(group, excluded);
-            }
-            successor = supersedeDamaged(group, damaged.get(), excluded);
+            Optional<Succession> earlier = superseded.successionOf(group);
+            succession = earlier.isPresent() ? earlier.get() : begin(group, excluded);
         }
-        stopped.salvageRecovered(successor);
-        return successor;
+        if (!succession.isLocal()) {
+            throw unsafe(group, "it was superseded by group " + succession.successor() + ", from another member");
+        }
+        try {
+            finish(succession);
+        } catch (IOException e) {
+            throw unfinished(succession, Reasons.of(e) + "; the node continues by itself when that is fixed", e);
+        }
+        StoppedReplicas.Status status = stopped.status().get(succession.successor());
+        if (status != null && status.state() != ReplicaState.REPLICA_STATE_LOCKED) {
+            throw unfinished(succession, status.reason(), null);
+        }
+        return succession.successor();
     }
 
-    /** Moves the files of a replica that has stopped for damage to the new group. A salvage needs a group with one member. */
-    private UUID supersedeDamaged(UUID group, ClosedLog log, Collection<String> excluded) throws IOException {
-        ReplicaInfo own = ReplicaInfo.newBuilder()
-                .setState(ReplicaState.REPLICA_STATE_DAMAGED)
-                .setClosedLog(log)
-                .build();
-        List<RaftPeer> members =
-                log.getMembersList().stream().map(RatisClient::peer).toList();
-        requireNoMajority(group, members, List.of(), own, excluded);
+    /** Checks that the group may be recovered here, and records that. The record makes the decision final. */
+    private Succession begin(UUID group, Collection<String> excluded) throws IOException {
         UUID successor = SupersededGroups.successorId(group, groups.nodeId());
-        LOG.warn("group {}: superseding it by group {}, which salvages this node's damaged replica", group, successor);
-        Succession succession = new Succession(group, successor, log.getLastIndex() + 1);
-        superseded.record(succession);
-        superseded.moveFiles(succession, groups.self());
-        stopped.movedAway(group);
-        stopped.awaitSalvage(successor);
-        stopped.acceptLoss(successor);
-        encrypted.keys().load(successor);
-        if (encrypted.keys().isLocked(successor)) {
-            // The node has restarted since the damage. The salvage begins when the keys arrive.
-            encrypted.lock(successor);
-        }
-        return successor;
-    }
-
-    private UUID recoverRunning(UUID group, Collection<String> excluded) throws IOException {
-        UUID successor = SupersededGroups.successorId(group, groups.nodeId());
-        Optional<Succession> earlier = superseded.successionOf(group);
-        if (earlier.isPresent()) {
-            if (!earlier.get().isLocal()) {
-                throw unsafe(
-                        group, "it was superseded by group " + earlier.get().successor() + ", from another member");
-            }
-            openSuccessor(earlier.get());
-            return successor;
+        Optional<ClosedLog> damaged = stopped.closedLog(group);
+        if (damaged.isPresent()) {
+            ClosedLog log = damaged.get();
+            ReplicaInfo own = ReplicaInfo.newBuilder()
+                    .setState(ReplicaState.REPLICA_STATE_DAMAGED)
+                    .setClosedLog(log)
+                    .build();
+            List<RaftPeer> members =
+                    log.getMembersList().stream().map(RatisClient::peer).toList();
+            requireNoMajority(group, members, List.of(), own, excluded);
+            LOG.warn(
+                    "group {}: superseding it by group {}, which salvages this node's damaged replica",
+                    group,
+                    successor);
+            stopped.acceptLoss(group);
+            Succession succession = superseded.record(new Succession(group, successor, log.getLastIndex() + 1));
+            stopped.stopForRecovery(group);
+            return succession;
         }
         RaftServer.Division division = groups.division(group);
         Replica replica = groups.replica(group);
@@ -137,19 +135,94 @@ public final class QuorumLossRecovery {
                 members.getPreviousPeers(),
                 groups.status(group).info(),
                 excluded);
-        long index = Math.max(
-                division.getRaftLog().getNextIndex(), replica.store().position().index() + 1);
+        long index = nextIndex(division, replica);
         LOG.warn("group {}: superseding it by group {}, with this node as the only member", group, successor);
-        stopped.stop(group, "it becomes group " + successor);
-        Succession succession = new Succession(group, successor, index);
+        stopped.acceptMissingExtents(group);
+        stopped.stopForRecovery(group);
         try {
-            superseded.record(succession);
+            return superseded.record(new Succession(group, successor, index));
         } catch (IOException e) {
-            stopped.open(group);
+            stopped.cancelRecovery(group);
             throw e;
         }
-        openSuccessor(succession);
-        return successor;
+    }
+
+    private void finish(Succession succession) throws IOException {
+        synchronized (finishing.computeIfAbsent(succession.group(), group -> new Object())) {
+            moveAndOpen(succession);
+        }
+    }
+
+    /** Moves the files to the new group, and opens them as a start of the node would. Does nothing if they were moved before. */
+    private void moveAndOpen(Succession succession) throws IOException {
+        UUID successor = succession.successor();
+        synchronized (membership) {
+            if (!stopped.status().containsKey(succession.group())) {
+                return;
+            }
+            try {
+                superseded.moveFiles(succession, groups.self());
+            } finally {
+                // The keys may have moved before a failure, and the node forgets those of no known replica.
+                encrypted.keys().load(successor);
+            }
+            stopped.movedTo(succession.group(), successor);
+            if (encrypted.keys().isLocked(successor)) {
+                // The replica opens when the keys arrive.
+                encrypted.lock(successor);
+                return;
+            }
+        }
+        stopped.openRecovered(successor);
+    }
+
+    /** Finishes the recoveries in which a step has failed. To be called every few seconds. Blocks during a salvage. */
+    public void finishInterrupted() throws IOException {
+        IOException failure = null;
+        for (Succession succession : interrupted()) {
+            try {
+                finish(succession);
+            } catch (IOException | RuntimeException e) {
+                IOException named = new IOException("group " + succession.group() + ": " + Reasons.of(e), e);
+                if (failure == null) {
+                    failure = named;
+                } else {
+                    failure.addSuppressed(named);
+                }
+            }
+        }
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    private List<Succession> interrupted() {
+        Set<UUID> ids = stopped.status().keySet();
+        return ids.stream()
+                .flatMap(group -> superseded.successionOf(group).stream())
+                .filter(succession -> succession.isLocal() && !ids.contains(succession.successor()))
+                .toList();
+    }
+
+    /** Describes the new groups whose files are not in place yet, so that nobody recovers their predecessors on another member. */
+    public List<ReplicaInfo> describeInterrupted() {
+        return interrupted().stream()
+                .map(succession -> ReplicaInfo.newBuilder()
+                        .setGroupId(GroupId.bytes(succession.successor()))
+                        .addPredecessors(GroupId.bytes(succession.group()))
+                        .setState(ReplicaState.REPLICA_STATE_FAILED)
+                        .setReason("the node is still moving the files of group " + succession.group()
+                                + " to it; if that lasts, check that the node's disk has free space")
+                        .build())
+                .toList();
+    }
+
+    private static CallException unfinished(Succession succession, String why, Throwable cause) {
+        return CallException.uncertain(
+                ErrorCode.ERROR_CODE_UNAVAILABLE,
+                "group " + succession.group() + " continues as group " + succession.successor()
+                        + ", which does not run yet: " + why,
+                cause);
     }
 
     /**
@@ -173,21 +246,19 @@ public final class QuorumLossRecovery {
         }
     }
 
-    private void openSuccessor(Succession succession) throws IOException {
-        superseded.moveFiles(succession, groups.self());
-        stopped.movedAway(succession.group());
-        if (!groups.contains(succession.successor()) && !stopped.isBeingSalvaged(succession.successor())) {
-            stopped.open(succession.successor());
-        }
-    }
-
     private static void requireWorking(UUID group, RaftServer.Division division, Replica replica) {
         if (!replica.failure().isEmpty() || !division.getInfo().isAlive()) {
             throw unsafe(group, "this node's replica has failed: " + replica.failure() + "; restart the node first");
         }
-        if (replica.store().position().index() < 0) {
+        if (nextIndex(division, replica) == 0) {
             throw unsafe(group, "this node's replica is empty");
         }
+    }
+
+    /** After a kill, the state may be far behind the log, or empty: it catches up only when the group has a leader. */
+    private static long nextIndex(RaftServer.Division division, Replica replica) {
+        return Math.max(
+                division.getRaftLog().getNextIndex(), replica.store().position().index() + 1);
     }
 
     private void requireNoMajority(
