@@ -65,7 +65,7 @@ public final class ChangeCommands {
             // Before anything is removed.
             paths.forEach(this::check);
             TransferRun.Choices choices = selection.choices(recursive);
-            long max = PlanCheck.maxDeletions(maxDelete);
+            PlanCheck check = new PlanCheck(maxDelete);
             MoorageApi api = session.client();
             boolean isSelective = choices.isDryRun() || !choices.excludes().isEmpty() || maxDelete != null;
             boolean checksFirst = isSelective || paths.size() > 1;
@@ -78,7 +78,7 @@ public final class ChangeCommands {
                 paths.addAll(0, hidden);
             }
             if (isSelective) {
-                return removeSelected(paths, choices, max);
+                return removeSelected(paths, choices, check);
             }
             long removed = 0;
             for (RemotePath path : paths) {
@@ -126,7 +126,7 @@ public final class ChangeCommands {
             }
         }
 
-        private ExitCode removeSelected(List<RemotePath> paths, TransferRun.Choices choices, long max)
+        private ExitCode removeSelected(List<RemotePath> paths, TransferRun.Choices choices, PlanCheck check)
                 throws IOException {
             try (TransferRun run = new TransferRun(session, "rm", "removed", choices)) {
                 session.interruption()
@@ -160,12 +160,8 @@ public final class ChangeCommands {
                 List<TreeSync> trees = tops.stream()
                         .map(top -> TreeSync.ofRemoval(run, top, below -> isExcluded(top.child(below), paths, choices)))
                         .toList();
-                TreeSync.runAll(run, trees, () -> {
-                    long inTrees =
-                            trees.stream().mapToLong(TreeSync::plannedDeletions).sum();
-                    PlanCheck.checkCount(inTrees + files.size(), max, String.join(", ", places));
-                    files.forEach(file -> removeFile(run, file));
-                });
+                files.forEach(check::addRemoved);
+                TreeSync.runAll(run, trees, check, () -> files.forEach(file -> removeFile(run, file)));
                 if (choices.isDryRun()) {
                     return run.finish(Map.of("removed", 0));
                 }

@@ -105,13 +105,10 @@ public final class PutCommand extends CliCommand {
                 }
             }
             List<FileInfo> entries = new ArrayList<>();
-            TreeSync.runAll(run, trees, () -> {
-                List<UploadSources.Placed> files = placed.stream()
-                        .filter(each -> !each.target().isDirectory())
-                        .toList();
-                for (UploadSources.Placed each : files) {
-                    PlanCheck.checkFile(each.excludes(), each.source());
-                }
+            List<UploadSources.Placed> files = placed.stream().filter(each -> !each.target().isDirectory()).toList();
+            PlanCheck check = new PlanCheck(null);
+            files.forEach(check::addStored);
+            TreeSync.runAll(run, trees, check, () -> {
                 for (UploadSources.Placed each : files) {
                     if (trees.isEmpty()) {
                         put(run, upload, each).ifPresent(entries::add);

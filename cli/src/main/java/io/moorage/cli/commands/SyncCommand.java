@@ -72,7 +72,8 @@ public final class SyncCommand extends CliCommand {
             throw Failure.usage((allowEmptySource ? "--allow-empty-source" : "--max-delete")
                     + " applies to --delete; add that, or omit it");
         }
-        TreeSync.Deletion deletion = new TreeSync.Deletion(delete, allowEmptySource, PlanCheck.maxDeletions(maxDelete));
+        TreeSync.Deletion deletion = new TreeSync.Deletion(delete, allowEmptySource);
+        PlanCheck check = new PlanCheck(maxDelete);
         RemotePath from = isRemote(source) ? RemotePath.parseSource(source, session) : null;
         RemotePath to = isRemote(target) ? RemotePath.parse(target).directory() : null;
         if (from == null && to == null) {
@@ -89,7 +90,7 @@ public final class SyncCommand extends CliCommand {
             SyncSide sourceSide =
                     from == null ? new LocalSide(run, directory(source), followLinks) : remoteSource(run, from);
             TreeSync.ofSync(run, sourceSide, to == null ? localTarget(run) : remoteTarget(run, to), deletion, cache())
-                    .run();
+                    .run(check);
             return run.finish(Map.of("deleted", run.transfers().deleted(), "deletedPaths", run.deletedPaths()));
         }
     }

@@ -85,23 +85,13 @@ public final class Download {
         return Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS) && LocalFile.hasContentOf(target, entry, verify);
     }
 
-    /** Queues the download of a listed file. */
-    void submit(
-            RemotePath path,
-            FileInfo listed,
-            Path target,
-            Transfers transfers,
-            LocalOwners owners,
-            boolean skipExisting) {
-        Source source = new Source(path, RemoteFiles.Entry.of(listed), listed.content());
-        transfers.submit(path.toString(), () -> fetch(source, target, transfers, owners, skipExisting));
-    }
-
     /** @param content in base64, if it came with the listing; else null */
     private record Source(RemotePath path, RemoteFiles.Entry entry, String content) {}
 
-    private void fetch(Source source, Path target, Transfers transfers, LocalOwners owners, boolean skipExisting)
+    /** Fetches a listed file, and records the result. */
+    void fetch(RemotePath path, FileInfo listed, Path target, Transfers transfers, LocalOwners owners, boolean skipExisting)
             throws IOException {
+        Source source = new Source(path, RemoteFiles.Entry.of(listed), listed.content());
         RemoteFiles.Entry entry = source.entry;
         if (skipExisting && isFetched(target, entry)) {
             progress.expect(-entry.size());

@@ -28,11 +28,11 @@ record ItemComparison(SyncSide source, SyncSide target, TransferRun.Choices choi
         if (from.type() != to.type() || (from.type() == ItemType.FILE && from.size() != to.size())) {
             return Lack.ALL;
         }
-        if (to.size() > 0 && target instanceof VolumeSide volume && volume.isLost(to)) {
+        if (to.size() > 0 && target.isLost(to)) {
             return Lack.ALL;
         }
         try {
-            boolean isLocal = target instanceof LocalSide;
+            boolean isLocal = target.isUpdatedInPlace();
             // A local top directory that is in use keeps its own attributes.
             if (hasAttributes(from, to) || (isLocal && from.path().isEmpty())) {
                 return !from.hasContent() || hasContent(from, to) ? Lack.NOTHING : Lack.ALL;

@@ -1,5 +1,7 @@
 package io.moorage.cli.files;
 
+import io.moorage.cli.files.ItemComparison.Lack;
+import java.io.File;
 import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.Iterators;
 import com.google.common.graph.Traverser;
@@ -50,22 +52,32 @@ public final class LocalSide implements SyncSide {
     private final LocalOwners owners;
     private final Excludes excludes;
     private final boolean isOfPut;
-    private final Path ownData;
+    private final boolean skipsExisting;
+    private final DataDirectories dataDirectories;
 
     /** The directory need not exist. It is followed if it is a link itself. */
     public LocalSide(TransferRun run, Path directory, boolean followsLinks) throws IOException {
-        this(run, directory, followsLinks, run.choices().excludes(), false);
+        this(run, directory, followsLinks, run.choices().excludes(), false, false);
     }
 
     /** For {@code put}, a link without a target is left out, and an invalid name is a usage error. */
-    LocalSide(TransferRun run, Path directory, boolean followsLinks, Excludes excludes, boolean isOfPut)
+    static LocalSide ofPut(TransferRun run, UploadSources.Placed placed, boolean followsLinks) throws IOException {
+        return new LocalSide(run, placed.source(), followsLinks, placed.excludes(), true, false);
+    }
+
+    static LocalSide ofGet(TransferRun run, Path directory, boolean skipsExisting) throws IOException {
+        return new LocalSide(run, directory, false, run.choices().excludes(), false, skipsExisting);
+    }
+
+    private LocalSide(TransferRun run, Path directory, boolean followsLinks, Excludes excludes, boolean isOfPut, boolean skipsExisting)
             throws IOException {
         this.excludes = excludes;
         this.isOfPut = isOfPut;
-        this.ownData = realPath(run.dataDirectory());
+        this.skipsExisting = skipsExisting;
         this.run = run;
         this.argument = directory;
         this.top = Files.exists(directory) ? directory.toRealPath() : directory;
+        this.dataDirectories = new DataDirectories(run, top);
         this.followsLinks = followsLinks;
         this.owners = new LocalOwners(run.transfers(), run.choices().carriesOwners());
     }
@@ -89,39 +101,91 @@ public final class LocalSide implements SyncSide {
                         .normalize();
     }
 
-    /** Whether a directory holds the data and the keys of this or another Moorage. */
-    boolean isDataDirectory(String path) {
-        return isDataDirectory(resolve(path));
+    @Override
+    public boolean admitAsSource(boolean hasOthers) throws IOException {
+        if (dataDirectories.isOne("")) {
+            if (hasOthers) {
+                run.transfers().addLeftOut(show(""), "is Moorage's own directory");
+                return false;
+            }
+            throw Failure.usage(show("") + " is Moorage's own directory; " + (isOfPut ? "exclude it, or " : "")
+                    + "choose another source");
+        }
+        dataDirectories
+                .findAbove()
+                .ifPresent(data -> run.warn(show("") + " is in Moorage's own directory " + data
+                        + ", so its copy may hold keys, and is no usable backup"));
+        return true;
     }
 
-    /** One marker suffices for the command's own data directory. Without any, it is an ordinary directory, as /data in a container can be. */
-    private boolean isDataDirectory(Path directory) {
-        return hasStoreFiles(directory)
-                || (directory.equals(ownData)
-                        && Stream.of("cluster.json", "curlrc", "credentials", "backup.key", "data/node/groups")
-                                .anyMatch(name -> Files.exists(directory.resolve(name))));
-    }
-
-    private static boolean hasStoreFiles(Path directory) {
-        return directory.resolve("lock").toFile().exists()
-                && Stream.of("cluster.json", "curlrc", "data/node/groups")
-                        .anyMatch(name -> Files.exists(directory.resolve(name)))
-                && Stream.of("credentials", "data").anyMatch(name -> Files.exists(directory.resolve(name)));
-    }
-
-    void checkOutsideDataDirectories() throws IOException {
-        dataDirectoryAbove().ifPresent(data -> {
+    @Override
+    public void admitAsTarget(boolean isCompared) throws IOException {
+        dataDirectories.findAbove().ifPresent(data -> {
             throw Failure.usage(top + " is in Moorage's own directory " + data + "; choose another target");
         });
     }
 
-    Optional<Path> dataDirectoryAbove() throws IOException {
-        for (Path above = realPath(top); above != null; above = above.getParent()) {
-            if (isDataDirectory(above)) {
-                return Optional.of(above);
-            }
+    @Override
+    public boolean isInDataDirectory(String path, Use use) {
+        return dataDirectories.contain(path, use);
+    }
+
+    @Override
+    public boolean probablyHas(TreeItem item) {
+        return skipsExisting && new File(show(item.path())).exists();
+    }
+
+    @Override
+    public boolean isUpdatedInPlace() {
+        return true;
+    }
+
+    @Override
+    public String whyLeftOut(boolean isLink) {
+        if (!isLink) {
+            return "is neither a file nor a directory";
         }
-        return Optional.empty();
+        return isOfPut ? "is a symbolic link (--follow-links)" : VolumeSide.UNSTORED_LINK;
+    }
+
+    @Override
+    public void fill(SyncSide source, SyncPlan plan) throws IOException {
+        TreeDownload download = new TreeDownload(run, (VolumeSide) source, this, skipsExisting);
+        if (run.choices().isDryRun()) {
+            plan.steps.forEach(download::print);
+            return;
+        }
+        download.write(
+                plan.changesMuch(),
+                writer -> plan.steps.forEach(step -> {
+                    owners.checkListed(step.item().info(), source.show(step.item().path()));
+                    writer.accept(step);
+                }));
+    }
+
+    @Override
+    public void write(SyncSide source, boolean listsContents, Pass pass) throws IOException {
+        new TreeDownload(run, (VolumeSide) source, this, skipsExisting).write(listsContents, pass);
+    }
+
+    @Override
+    public void sendTo(VolumeSide target, boolean listsContents, Pass pass) throws IOException {
+        TreeUpload tree = new TreeUpload(run, target.upload(), this, target.resolve(""));
+        pass.feed(step -> {
+            if (step.lack() != Lack.NOTHING) {
+                tree.add(step.item());
+            }
+        });
+        tree.flush();
+    }
+
+    @Override
+    public void finishSync(SyncSide source, SyncPlan plan) throws IOException {
+        if (run.transfers().deleted() > 0) {
+            write(source, false, plan.only(path -> false));
+        } else if (!Files.isDirectory(top)) {
+            Files.createDirectories(top);
+        }
     }
 
     @Override
@@ -174,7 +238,7 @@ public final class LocalSide implements SyncSide {
     }
 
     private Iterable<TreeItem> children(TreeItem parent) {
-        if (parent.hasContent() || excludes.covers(parent.path()) || isDataDirectory(parent.path())) {
+        if (parent.hasContent() || excludes.covers(parent.path()) || dataDirectories.isOne(parent.path())) {
             return List.of();
         }
         return () -> isOfPut
@@ -296,7 +360,8 @@ public final class LocalSide implements SyncSide {
     }
 
     /** Refuses a directory on another device than the top. Files are not compared, because overlayfs gives them other devices. */
-    void checkNotMounted(String directory) throws IOException {
+    @Override
+    public void checkDeletableIn(String directory) throws IOException {
         if (!Objects.equals(Files.getAttribute(top, "unix:dev"), Files.getAttribute(resolve(directory), "unix:dev"))) {
             throw Failure.usage("--delete would reach into another file system at " + show(directory)
                     + ", so nothing was changed; exclude that directory, and sync it separately");

@@ -1,5 +1,8 @@
 package io.moorage.cli.files;
 
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.ArrayList;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.Excludes.IdlePattern;
@@ -13,15 +16,41 @@ import org.jspecify.annotations.Nullable;
 /** Refuses a command whose plans suggest a mistake in its arguments, before anything is changed. */
 @NullMarked
 public final class PlanCheck {
-    private PlanCheck() {}
+    private final long maxDeletions;
+    private final List<UploadSources.Placed> storedFiles = new ArrayList<>();
+    private final List<RemotePath> removedFiles = new ArrayList<>();
 
-    static void check(TransferRun run, List<SyncPlan> plans) throws IOException {
+    /** The argument is the option --max-delete, or null if it is not given. */
+    public PlanCheck(@Nullable Long maxDelete) {
+        if (maxDelete != null && maxDelete < 0) {
+            throw Failure.usage("--max-delete is " + maxDelete + "; it must be 0 or more");
+        }
+        this.maxDeletions = maxDelete == null ? Long.MAX_VALUE : maxDelete;
+    }
+
+    /** Adds a file that a put names, and that therefore is in no plan. */
+    public void addStored(UploadSources.Placed file) {
+        storedFiles.add(file);
+    }
+
+    /** Adds a file that rm names. */
+    public void addRemoved(RemotePath file) {
+        removedFiles.add(file);
+    }
+
+    void check(TransferRun run, List<SyncPlan> plans) throws IOException {
         Excludes excludes = run.choices().excludes();
         for (SyncPlan plan : plans) {
             for (IdlePattern pattern : plan.excludes.idlePatterns()) {
                 checkPattern(pattern, plan.source());
                 checkPattern(pattern, plan.target());
             }
+        }
+        for (UploadSources.Placed file : storedFiles) {
+            checkFile(file.excludes(), file.source());
+        }
+        checkCount(plans);
+        for (SyncPlan plan : plans) {
             checkDeletions(run, plan);
         }
         if (plans.stream().anyMatch(plan -> plan.surplus.size() > 0)) {
@@ -31,8 +60,8 @@ public final class PlanCheck {
         }
     }
 
-    /** Refuses a pattern that is the full name of a file argument. Call it after all plans are made, and before any write. */
-    public static void checkFile(Excludes excludes, Path file) throws IOException {
+    /** Refuses a pattern that is the full name of a file argument. */
+    private static void checkFile(Excludes excludes, Path file) throws IOException {
         for (IdlePattern pattern : excludes.idlePatterns()) {
             if (FullNames.isLocal(pattern, file, Path.of(""))) {
                 throw Failure.usage("--exclude is '" + pattern.text()
@@ -54,33 +83,28 @@ public final class PlanCheck {
         }
     }
 
-    /** Returns the limit that the option --max-delete sets, which is null if it is not given. */
-    public static long maxDeletions(@Nullable Long option) {
-        if (option != null && option < 0) {
-            throw Failure.usage("--max-delete is " + option + "; it must be 0 or more");
-        }
-        return option == null ? Long.MAX_VALUE : option;
-    }
-
-    /** Refuses more deletions than --max-delete allows. */
-    public static void checkCount(long deletions, long max, String place) {
-        if (deletions > max) {
-            throw Failure.usage("--max-delete is " + max + ", but " + deletions
-                    + " of the files and directories in " + place
+    private void checkCount(List<SyncPlan> plans) {
+        long deletions = removedFiles.size() + plans.stream().mapToLong(plan -> plan.surplus.size()).sum();
+        if (deletions > maxDeletions) {
+            String places = Stream.concat(
+                            plans.stream().filter(plan -> plan.surplus.size() > 0).map(plan -> plan.target().show("")),
+                            removedFiles.stream().map(RemotePath::toString))
+                    .collect(Collectors.joining(", "));
+            throw Failure.usage("--max-delete is " + maxDeletions + ", but " + deletions
+                    + " of the files and directories in " + places
                     + " would be deleted. Nothing was changed; list them with --dry-run and without --max-delete");
         }
     }
 
     private static void checkDeletions(TransferRun run, SyncPlan plan) {
         TreeSync.Deletion deletion = plan.deletion;
-        checkCount(plan.surplus.size(), deletion.max(), plan.target().show(""));
         Optional<String> empty = plan.emptySources.finish();
         // An unreadable directory looks empty too, but its failure prevents all deletions.
         if (empty.isEmpty() || deletion.allowsEmptySource() || run.transfers().exitCode() != ExitCode.DONE) {
             return;
         }
         String target = plan.target().show(empty.get());
-        boolean isVolume = empty.get().isEmpty() && SyncPlan.isWholeVolume(plan.target());
+        boolean isVolume = empty.get().isEmpty() && plan.target().isWholeVolume();
         throw Failure.usage(plan.source().show(empty.get()) + " has no files to copy, so --delete would empty "
                 + (isVolume ? "the whole volume" : target)
                 + ". Nothing was changed; check that the source is mounted. To empty "

@@ -40,7 +40,7 @@ public final class RemoteCopy {
         } else {
             WriteOptions options = describe(source, file, replaces ? WriteOptions.NONE : WriteOptions.ifAbsent());
             FileInfo stored = target.files(run.api()).put(target.key(), body(source, file), withFields(options, file));
-            reportMissingFields(run, source, file, stored);
+            reportMissingFields(run, source.toString(), file, stored);
         }
         if (!file.isDirectory()) {
             run.progress().moved(file.size());
@@ -60,27 +60,27 @@ public final class RemoteCopy {
     }
 
     /** Reports the headers, the tags and the encryption that a copy lacks. */
-    static void reportMissingFields(TransferRun run, RemotePath source, FileInfo file, FileInfo copy) {
+    static void reportMissingFields(TransferRun run, String source, FileInfo file, FileInfo copy) {
         S3Fields wanted = fieldsOf(file);
         S3Fields present = fieldsOf(copy);
         Transfers transfers = run.transfers();
         if (wanted.incomplete()) {
             transfers.addNotCarried(
-                    FIELDS, "you may not read all of them", "ask for s3:GetObjectTagging", source.toString());
+                    FIELDS, "you may not read all of them", "ask for s3:GetObjectTagging", source);
         } else if (!hasTags(present, wanted)
                 || (copy.s3() == null && !wanted.headers().isEmpty())) {
             transfers.addNotCarried(
                     FIELDS,
                     "they are too long, or " + LocalOwners.FORMER_RELEASE,
                     "copy these files with an S3 client",
-                    source.toString());
+                    source);
         }
         if (wanted.encrypted() && !present.encrypted() && file.size() > 0) {
             transfers.addNotCarried(
                     "S3 encryption settings",
                     "the copies are plain text unless their volume is encrypted",
                     "give the target a default encryption, delete the copies, and copy again",
-                    source.toString());
+                    source);
         }
     }
 

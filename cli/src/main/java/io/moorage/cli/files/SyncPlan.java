@@ -1,5 +1,6 @@
 package io.moorage.cli.files;
 
+import io.moorage.cli.files.SyncSide.Use;
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
 import io.moorage.cli.ExitCode;
@@ -37,12 +38,10 @@ final class SyncPlan {
     /** An item of the source, and what the target lacks of it. */
     record SyncStep(TreeItem item, Lack lack) {}
 
-    /** Only SYNC and REMOVE list the target. RESUMED_GET skips equal files during the transfer. REMOVE has no source. */
+    /** COPY is a put or a get, and does not list the target. REMOVE has no source. */
     enum Kind {
         SYNC,
-        PUT,
-        GET,
-        RESUMED_GET,
+        COPY,
         REMOVE
     }
 
@@ -74,10 +73,6 @@ final class SyncPlan {
     /** The directories above the present path that are not in {@link #touched}, the deepest first. */
     private final Deque<TreeItem> untouched = new ArrayDeque<>();
 
-    /** The last directory that was found to be outside all data directories. */
-    private String checkedDirectory = "";
-
-    private @Nullable String dataDirectory;
     private long paths;
     private long changes;
     private long smallChanges;
@@ -112,30 +107,15 @@ final class SyncPlan {
 
     /** Makes the plan. A source that is a data directory is left out if the command has other directories, and refused otherwise. */
     void make(boolean hasOthers) throws IOException {
-        if (target() instanceof LocalSide local) {
-            local.checkOutsideDataDirectories();
-        }
-        if (source() instanceof LocalSide local && local.isDataDirectory("")) {
-            if (hasOthers) {
-                run.transfers().addLeftOut(local.show(""), "is Moorage's own directory");
-                return;
-            }
-            throw Failure.usage(local.show("") + " is Moorage's own directory; "
-                    + (kind == Kind.PUT ? "exclude it, or " : "") + "choose another source");
-        }
-        if (source() instanceof LocalSide local) {
-            local.dataDirectoryAbove()
-                    .ifPresent(data -> run.warn(local.show("") + " is in Moorage's own directory " + data
-                            + ", so its copy may hold keys, and is no usable backup"));
-        }
-        if (kind == Kind.SYNC && target() instanceof VolumeSide volume) {
-            volume.prefetchLost();
+        target().admitAsTarget(kind == Kind.SYNC);
+        if (!source().admitAsSource(hasOthers)) {
+            return;
         }
         PeekingIterator<TreeItem> sources = Iterators.peekingIterator(
                 kind == Kind.REMOVE ? Collections.<TreeItem>emptyIterator() : source().list());
         PeekingIterator<TreeItem> targets = Iterators.peekingIterator(
-                kind == Kind.SYNC || kind == Kind.REMOVE ? target().list() : Collections.<TreeItem>emptyIterator());
-        if (kind != Kind.REMOVE && !sources.hasNext() && !isWholeVolume(comparison.source())) {
+                kind != Kind.COPY ? target().list() : Collections.<TreeItem>emptyIterator());
+        if (kind != Kind.REMOVE && !sources.hasNext() && !source().isWholeVolume()) {
             throw Failure.of(
                     ExitCode.NOT_FOUND, "there is no " + comparison.source().show(""));
         }
@@ -148,48 +128,13 @@ final class SyncPlan {
         }
     }
 
-    /** Whether a path is a data directory on the local side, or lies in one. Reports each such directory once. */
     private boolean isInDataDirectory(String path) {
-        if (dataDirectory != null && path.startsWith(dataDirectory)) {
-            return true;
-        }
-        if (!((source() instanceof LocalSide ? source() : target()) instanceof LocalSide local)) {
-            return false;
-        }
-        for (int slash = path.indexOf('/'); slash >= 0; slash = path.indexOf('/', slash + 1)) {
-            if (checkedDirectory.regionMatches(0, path, 0, slash + 1)) {
-                continue;
-            }
-            String directory = path.substring(0, slash + 1);
-            if (!LocalTree.isFileName(path.substring(path.lastIndexOf('/', slash - 1) + 1, slash), local.resolve(""))) {
-                // The download refuses this name.
-                return false;
-            }
-            if (local.isDataDirectory(directory)) {
-                if (deletes && target() instanceof LocalSide) {
-                    throw Failure.usage(local.show("") + " contains Moorage's own directory " + local.show(directory)
-                            + "; exclude it, or choose another target");
-                }
-                run.transfers()
-                        .addLeftOut(
-                                local.show(directory),
-                                target() instanceof LocalSide
-                                        ? "is Moorage's own directory (if it is an unfinished copy, remove it and run the command again)"
-                                        : "is Moorage's own directory");
-                dataDirectory = directory;
-                return true;
-            }
-            checkedDirectory = directory;
-        }
-        return false;
+        return source().isInDataDirectory(path, Use.READ)
+                || target().isInDataDirectory(path, deletes ? Use.WRITE_AND_DELETE : Use.WRITE);
     }
 
     private static String nextPath(PeekingIterator<TreeItem> items) {
         return Objects.requireNonNull(items.peek()).path();
-    }
-
-    static boolean isWholeVolume(SyncSide side) {
-        return side instanceof VolumeSide volume && volume.resolve("").isVolume();
     }
 
     private void visit(String path, @Nullable TreeItem from, @Nullable TreeItem to) throws IOException {
@@ -197,11 +142,11 @@ final class SyncPlan {
         smallBytes += from != null && isSmallFile(from) ? from.size() : 0;
         loneFiles.removeIf(file -> !path.startsWith(file.path));
         untouched.removeIf(directory -> !path.startsWith(directory.path()));
-        if (kind != Kind.REMOVE && path.isEmpty() && (from == null || isWholeVolume(comparison.target()))) {
+        if (kind != Kind.REMOVE && path.isEmpty() && (from == null || target().isWholeVolume())) {
             return;
         }
-        if (!excludes.isEmpty() && (from != null ? source() : target()) instanceof VolumeSide volume) {
-            excludes.noteKey(volume.resolve("").key(), path);
+        if (!excludes.isEmpty()) {
+            (from != null ? source() : target()).noteFullName(excludes, path);
         }
         if (isExcluded.test(path) || fileAbove(path, Found.LEFT_OUT).isPresent() || isInDataDirectory(path)) {
             if (to != null) {
@@ -211,8 +156,8 @@ final class SyncPlan {
             }
             return;
         }
-        if (deletes && to != null && !to.hasContent() && comparison.target() instanceof LocalSide local) {
-            local.checkNotMounted(path);
+        if (deletes && to != null && !to.hasContent()) {
+            target().checkDeletableIn(path);
         }
         if (from != null) {
             surplus.keep(path);
@@ -232,7 +177,7 @@ final class SyncPlan {
     private void visitSource(TreeItem from, @Nullable TreeItem to) throws IOException {
         boolean isLink = from.type() == ItemType.LINK;
         if (from.type() == ItemType.OTHER || (isLink && !comparison.target().isFileSystem())) {
-            run.transfers().addLeftOut(comparison.source().show(from.path()), whyLeftOut(isLink));
+            run.transfers().addLeftOut(comparison.source().show(from.path()), source().whyLeftOut(isLink));
             loneFiles.push(new LoneFile(from.path(), Found.LEFT_OUT));
             return;
         }
@@ -244,10 +189,11 @@ final class SyncPlan {
             untouched.push(from);
         }
         Lack lack = to == null ? Lack.ALL : comparison.compare(from, to);
+        if (to != null && lack == Lack.NOTHING && from.remote() != null && to.remote() != null) {
+            RemoteCopy.reportMissingFields(run, source().show(from.path()), from.info(), to.info());
+        }
         if (source() instanceof VolumeSide volume && target() instanceof VolumeSide other) {
-            if (to != null && lack == Lack.NOTHING) {
-                RemoteCopy.reportMissingFields(run, volume.resolve(from.path()), from.info(), to.info());
-            } else if (volume.wouldShareLostBytes(from, other, to != null)) {
+            if (lack != Lack.NOTHING && volume.wouldShareLostBytes(from, other, to != null)) {
                 run.transfers()
                         .addFailure(
                                 volume.show(from.path()),
@@ -256,7 +202,7 @@ final class SyncPlan {
             }
         }
         if (lack != Lack.NOTHING) {
-            if (!isProbablyFetched(from)) {
+            if (!target().probablyHas(from)) {
                 changes++;
                 smallChanges += isSmallFile(from) ? 1 : 0;
             }
@@ -267,28 +213,13 @@ final class SyncPlan {
         } else if (from.hasContent()) {
             run.transfers().addSkipped();
         }
-        if (lack != Lack.NOTHING || comparison.target() instanceof LocalSide) {
+        if (lack != Lack.NOTHING || target().isUpdatedInPlace()) {
             steps.add(new SyncStep(from, lack));
         }
     }
 
-    private String whyLeftOut(boolean isLink) {
-        if (isLink) {
-            return kind == Kind.PUT
-                    ? "is a symbolic link (--follow-links)"
-                    : "is a symbolic link, which only a mountable volume stores,";
-        }
-        return kind == Kind.GET || kind == Kind.RESUMED_GET
-                ? "is neither a file, a directory nor a symbolic link"
-                : "is neither a file nor a directory";
-    }
-
     private static boolean isSmallFile(TreeItem item) {
         return item.hasContent() && item.size() <= StoreLimits.MAX_INLINE_BYTES;
-    }
-
-    private boolean isProbablyFetched(TreeItem item) {
-        return kind == Kind.RESUMED_GET && new File(target().show(item.path())).exists();
     }
 
     private void addLone(TreeItem item, Found side, Found otherSide) {
@@ -331,7 +262,13 @@ final class SyncPlan {
     }
 
     boolean hasChanges() {
-        return changes > 0 || kind == Kind.GET || kind == Kind.RESUMED_GET;
+        return changes > 0;
+    }
+
+    /** Returns all steps, of which only the selected ones write anything. */
+    SyncSide.Pass only(Predicate<String> isSelected) {
+        return writer -> steps.forEach(step ->
+                writer.accept(isSelected.test(step.item().path()) ? step : new SyncStep(step.item(), Lack.NOTHING)));
     }
 
     /** Whether a listing with all small contents costs less than one request for each changed file. */

@@ -1,5 +1,7 @@
 package io.moorage.cli.files;
 
+import io.moorage.cli.files.SyncPlan.SyncStep;
+import java.util.function.Consumer;
 import io.moorage.sdk.model.FileInfo;
 import java.io.IOException;
 import java.time.Instant;
@@ -9,7 +11,10 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** The source or the target of a sync: a local directory, or one in a volume. */
+/**
+ * The source or the target of a transfer: a local directory, or one in a volume. The two classes hold all that differs by direction, so
+ * {@link SyncPlan} and {@link TreeSync} need not know which one they have. At least one side of a transfer is in a volume.
+ */
 @NullMarked
 public sealed interface SyncSide permits LocalSide, VolumeSide {
     /** OTHER is a pipe, a socket, a device, or something that cannot be examined. */
@@ -50,6 +55,73 @@ public sealed interface SyncSide permits LocalSide, VolumeSide {
             return type != ItemType.DIRECTORY;
         }
     }
+
+    /** What a command does to a side. */
+    enum Use {
+        READ,
+        WRITE,
+        WRITE_AND_DELETE
+    }
+
+    /** Some steps of a plan, in the order of the listing. */
+    @FunctionalInterface
+    interface Pass {
+        void feed(Consumer<SyncStep> writer) throws IOException;
+    }
+
+    /** Checks a source before it is listed. Returns false to leave it out, which is possible only if the command has other sources. */
+    default boolean admitAsSource(boolean hasOthers) throws IOException {
+        return true;
+    }
+
+    /** Checks and prepares a target before the plan is made. */
+    void admitAsTarget(boolean isCompared) throws IOException;
+
+    default boolean isWholeVolume() {
+        return false;
+    }
+
+    /** Whether a path is left out because it is in a data directory of Moorage. Calls must come in the order of the listing. */
+    default boolean isInDataDirectory(String path, Use use) {
+        return false;
+    }
+
+    /** Shows the patterns the full name of a path, for {@link #isFullName}. */
+    default void noteFullName(Excludes excludes, String path) {}
+
+    /** Throws if --delete must not enter a listed directory. */
+    default void checkDeletableIn(String directory) throws IOException {}
+
+    /** Throws if the side cannot store a path. */
+    default void checkName(String path) {}
+
+    /** Whether the bytes of a listed file are known to be lost. */
+    default boolean isLost(TreeItem item) {
+        return false;
+    }
+
+    /** Whether a target that is not listed will probably skip an item of the source. */
+    default boolean probablyHas(TreeItem item) {
+        return false;
+    }
+
+    /** Whether files get attributes without being written anew, and the top directory keeps its own. Such a target needs all names. */
+    boolean isUpdatedInPlace();
+
+    /** Explains, after its name, why a link or a special file of this source is left out. */
+    String whyLeftOut(boolean isLink);
+
+    /** Carries out a put or a get into this side, or prints it in a dry run. */
+    void fill(SyncSide source, SyncPlan plan) throws IOException;
+
+    /** Writes steps into this side, and waits for them. A source in a volume may list the contents of its small files. */
+    void write(SyncSide source, boolean listsContents, Pass pass) throws IOException;
+
+    /** Writes steps of this source into a volume, and waits for them. */
+    void sendTo(VolumeSide target, boolean listsContents, Pass pass) throws IOException;
+
+    /** Ends a sync into this side: gives the directories the times that writes and deletions have changed. */
+    void finishSync(SyncSide source, SyncPlan plan) throws IOException;
 
     /** Lists the tree in the order of keys, unless it is the source of a put. Excluded items are listed too, but the contents of excluded directories may be missing. */
     Iterator<TreeItem> list() throws IOException;

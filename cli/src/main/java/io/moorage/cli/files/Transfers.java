@@ -208,6 +208,10 @@ public final class Transfers implements AutoCloseable {
         warn.accept(path + ": " + failure.getMessage());
     }
 
+    synchronized boolean hasFailed() {
+        return exitCode != ExitCode.DONE;
+    }
+
     /** Exit code of the command: that of the failures, or FAILED if they differ. */
     public synchronized ExitCode exitCode() {
         return exitCode;

@@ -1,5 +1,13 @@
 package io.moorage.cli.files;
 
+import java.util.function.Function;
+import java.util.function.Consumer;
+import java.util.Deque;
+import java.util.ArrayDeque;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.cli.files.SyncPlan.SyncStep;
+import io.moorage.cli.files.ItemComparison.Lack;
+import com.google.common.collect.PeekingIterator;
 import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.Iterators;
 import com.google.common.util.concurrent.Futures;
@@ -27,51 +35,95 @@ import org.jspecify.annotations.Nullable;
 /** A directory of a volume as a side of a sync. */
 @NullMarked
 public final class VolumeSide implements SyncSide {
+    static final String UNSTORED_LINK = "is a symbolic link, which only a mountable volume stores,";
+
     private static final int PAGE = 1000;
 
+    private final TransferRun run;
     private final MoorageApi api;
     private final RemotePath top;
     private final FilesClient files;
-    private final OwnershipUpload owners;
+    private final FileUpload upload;
+    private final boolean replaces;
     private final LostFiles lost;
 
     /** Lists with strong consistency, because a stale listing would hide a change, or cause a deletion. */
     public VolumeSide(TransferRun run, RemotePath directory) {
-        this(run, directory, directory.files(run.api()).withConsistency("strong"), ownersOf(run, directory));
+        this(run, directory, strong(run, directory), uploadTo(run, directory), true);
     }
 
-    private VolumeSide(TransferRun run, RemotePath directory, FilesClient files, OwnershipUpload owners) {
+    private VolumeSide(TransferRun run, RemotePath directory, FilesClient files, FileUpload upload, boolean replaces) {
+        this.run = run;
         this.api = run.api();
         this.top = directory.directory();
         this.lost = new LostFiles(api, List.of(top), run::warn);
         this.files = files;
-        this.owners = owners;
+        this.upload = upload;
+        this.replaces = replaces;
     }
 
     /** Lists with the volume's own consistency, so that an eventual volume can be fetched without a majority. */
     static VolumeSide ofGet(TransferRun run, RemotePath directory) {
-        return new VolumeSide(run, directory, directory.files(run.api()), ownersOf(run, directory));
+        return new VolumeSide(run, directory, directory.files(run.api()), uploadTo(run, directory), true);
     }
 
-    /** The directories of one put share their owners, so that the volume's settings are read once. */
-    static VolumeSide ofPut(TransferRun run, RemotePath directory, OwnershipUpload owners) {
-        return new VolumeSide(run, directory, directory.files(run.api()), owners);
+    /** The directories of one put share their upload, so that the volume's settings are read once. */
+    static VolumeSide ofPut(TransferRun run, RemotePath directory, FileUpload upload) {
+        return new VolumeSide(run, directory, directory.files(run.api()), upload, true);
     }
 
-    private static OwnershipUpload ownersOf(TransferRun run, RemotePath directory) {
-        return new OwnershipUpload(
-                run.api(), run.transfers(), directory.volume(), run.choices().carriesOwners());
+    /** Returns the target of {@code cp -r}. */
+    static VolumeSide ofCopy(TransferRun run, RemotePath directory, boolean replaces) {
+        return new VolumeSide(run, directory, strong(run, directory), uploadTo(run, directory), replaces);
+    }
+
+    private static FilesClient strong(TransferRun run, RemotePath directory) {
+        return directory.files(run.api()).withConsistency("strong");
+    }
+
+    private static FileUpload uploadTo(TransferRun run, RemotePath directory) {
+        return new FileUpload(
+                run, null, new OwnershipUpload(run.api(), run.transfers(), directory.volume(), run.choices().carriesOwners()));
     }
 
     RemotePath resolve(String path) {
         return top.child(path);
     }
 
-    void prefetchLost() {
-        lost.prefetch();
+    @Override
+    public void admitAsTarget(boolean isCompared) {
+        if (isCompared) {
+            lost.prefetch();
+        }
     }
 
-    boolean isLost(TreeItem item) {
+    @Override
+    public boolean isWholeVolume() {
+        return top.isVolume();
+    }
+
+    @Override
+    public void noteFullName(Excludes excludes, String path) {
+        excludes.noteKey(top.key(), path);
+    }
+
+    @Override
+    public void checkName(String path) {
+        TargetChecks.checkName(resolve(path));
+    }
+
+    @Override
+    public boolean isUpdatedInPlace() {
+        return false;
+    }
+
+    @Override
+    public String whyLeftOut(boolean isLink) {
+        return isLink ? UNSTORED_LINK : "is neither a file, a directory nor a symbolic link";
+    }
+
+    @Override
+    public boolean isLost(TreeItem item) {
         return lost.contains(item.info().key());
     }
 
@@ -84,8 +136,92 @@ public final class VolumeSide implements SyncSide {
         return FullNames.isRemote(pattern, top);
     }
 
-    OwnershipUpload owners() {
-        return owners;
+    FileUpload upload() {
+        return upload;
+    }
+
+    @Override
+    public void fill(SyncSide source, SyncPlan plan) throws IOException {
+        TargetChecks checks = new TargetChecks(api, run::warn);
+        boolean mayMakeNamesakes = !isFileSystem() && checks.isInUse(top);
+        if (isFileSystem()) {
+            // Each new name changes the time of its directory, so the directories that have contents are stored last.
+            write(source, false, writer -> feedParentsOrRest(plan, false, writer));
+            write(source, false, writer -> feedParentsOrRest(plan, true, writer));
+        } else {
+            write(source, false, plan.steps::forEach);
+        }
+        if (mayMakeNamesakes) {
+            // A few files must not cost the listing of a huge target.
+            checks.warnOfNamesakes(top, 2 * plan.steps.size() + 5000);
+        }
+    }
+
+    /** Passes the writer either the directories that have contents, or all other steps. */
+    private static void feedParentsOrRest(SyncPlan plan, boolean wantsParents, Consumer<SyncStep> writer)
+            throws IOException {
+        Deque<SyncStep> previous = new ArrayDeque<>();
+        plan.steps.forEach(next -> {
+            SyncStep step = previous.poll();
+            if (step != null
+                    && wantsParents
+                            == (!step.item().hasContent()
+                                    && next.item().path().startsWith(step.item().path()))) {
+                writer.accept(step);
+            }
+            previous.add(next);
+        });
+        if (!wantsParents) {
+            previous.forEach(writer);
+        }
+    }
+
+    @Override
+    public void write(SyncSide source, boolean listsContents, Pass pass) throws IOException {
+        source.sendTo(this, listsContents, pass);
+    }
+
+    @Override
+    public void sendTo(VolumeSide target, boolean listsContents, Pass pass) throws IOException {
+        Function<TreeItem, FileInfo> newest = describer(listsContents);
+        RemoteCopy copy = new RemoteCopy(run, target);
+        pass.feed(step -> {
+            String path = step.item().path();
+            if (step.lack() != Lack.NOTHING) {
+                FileInfo file = newest.apply(step.item());
+                run.transfers().submit(show(path), () -> copy.copy(resolve(path), file, target.resolve(path), target.replaces || file.isDirectory()));
+            }
+        });
+        run.transfers().awaitAll();
+    }
+
+    @Override
+    public void finishSync(SyncSide source, SyncPlan plan) throws IOException {
+        if (plan.touched.size() > 0 && !run.transfers().hasFailed() && isFileSystem()) {
+            write(source, false, writer -> plan.touched.forEach(directory -> writer.accept(new SyncStep(directory, Lack.ALL))));
+        }
+    }
+
+    /** Returns the newest descriptions of items, which must come in order. With {@code listsContents}, small files have their bytes. */
+    Function<TreeItem, FileInfo> describer(boolean listsContents) {
+        if (!listsContents) {
+            return TreeItem::info;
+        }
+        PeekingIterator<FileInfo> contents = Iterators.peekingIterator(entries(true));
+        return item -> withContent(item, contents);
+    }
+
+    private static FileInfo withContent(TreeItem item, PeekingIterator<FileInfo> contents) {
+        String key = item.info().key();
+        while (contents.hasNext()) {
+            FileInfo listed = Objects.requireNonNull(contents.peek());
+            int order = StoreLimits.KEY_ORDER.compare(listed.key(), key);
+            if (order >= 0) {
+                return order == 0 ? listed : item.info();
+            }
+            contents.next();
+        }
+        return item.info();
     }
 
     @Override
@@ -95,7 +231,7 @@ public final class VolumeSide implements SyncSide {
 
     @Override
     public boolean isFileSystem() {
-        return owners.isMountable();
+        return upload.owners().isMountable();
     }
 
     @Override
@@ -104,7 +240,7 @@ public final class VolumeSide implements SyncSide {
     }
 
     /** Lists the entries, and asks for each page while the one before is used. */
-    Iterator<FileInfo> entries(boolean withContents) {
+    private Iterator<FileInfo> entries(boolean withContents) {
         return Iterators.concat(new AbstractIterator<Iterator<FileInfo>>() {
             private @Nullable Future<FileListing> coming = ask("", withContents);
 
