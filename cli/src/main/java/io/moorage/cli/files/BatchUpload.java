@@ -1,5 +1,6 @@
 package io.moorage.cli.files;
 
+import java.util.TreeMap;
 import io.moorage.cli.files.SyncSide.ItemType;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.StoreLimits;
@@ -39,10 +40,11 @@ final class BatchUpload {
     /**
      * Something to store.
      *
+     * @param marks metadata besides the time and the mode
      * @param alone stores the item with a request of its own, and records the result
      * @param guard throws if a symbolic link has replaced the file, or a directory above it
      */
-    record Item(ItemType kind, Path source, RemotePath target, Transfers.Task alone, Transfers.Task guard) {}
+    record Item(ItemType kind, Path source, RemotePath target, Map<String, String> marks, Transfers.Task alone, Transfers.Task guard) {}
 
     /** @param unsent ownership that the volume does not take */
     private record Encoded(Item item, FileBatch.Item json, int jsonBytes, int size, Optional<Ownership> unsent) {}
@@ -151,7 +153,8 @@ final class BatchUpload {
             metadata = LocalFile.linkMetadata(item.source);
         } else {
             LocalFile before = LocalFile.of(item.source);
-            metadata = before.metadata();
+            metadata = new TreeMap<>(before.metadata());
+            metadata.putAll(item.marks);
             if (item.kind == ItemType.FILE) {
                 try (InputStream in = Files.newInputStream(item.source)) {
                     content = in.readNBytes(StoreLimits.MAX_INLINE_BYTES);

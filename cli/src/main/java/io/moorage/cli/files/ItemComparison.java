@@ -1,5 +1,6 @@
 package io.moorage.cli.files;
 
+import io.moorage.cli.files.SyncSide.Mount;
 import io.moorage.cli.files.SyncSide.ItemType;
 import io.moorage.cli.files.SyncSide.TreeItem;
 import io.moorage.protocol.PosixMetadata;
@@ -50,6 +51,10 @@ record ItemComparison(SyncSide source, SyncSide target, TransferRun.Choices choi
     private boolean hasAttributes(TreeItem from, TreeItem to) throws IOException {
         if (from.type() != ItemType.LINK
                 && ((from.mtime() != null && !hasTime(from, to)) || (from.mode() >= 0 && from.mode() != to.mode()))) {
+            return false;
+        }
+        Mount mount = source.mountAt(from.path(), to);
+        if (mount == Mount.FORMER || (mount == Mount.PRESENT && !to.isCopyOfMountPoint())) {
             return false;
         }
         if (from.remote() != null

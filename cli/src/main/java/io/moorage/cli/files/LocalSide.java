@@ -54,6 +54,7 @@ public final class LocalSide implements SyncSide {
     private final boolean isOfPut;
     private final boolean skipsExisting;
     private final DataDirectories dataDirectories;
+    private final MountPoints mountPoints;
 
     /** The directory need not exist. It is followed if it is a link itself. */
     public LocalSide(TransferRun run, Path directory, boolean followsLinks) throws IOException {
@@ -78,6 +79,7 @@ public final class LocalSide implements SyncSide {
         this.argument = directory;
         this.top = Files.exists(directory) ? directory.toRealPath() : directory;
         this.dataDirectories = new DataDirectories(run, top);
+        this.mountPoints = new MountPoints(top);
         this.followsLinks = followsLinks;
         this.owners = new LocalOwners(run.transfers(), run.choices().carriesOwners());
     }
@@ -128,6 +130,14 @@ public final class LocalSide implements SyncSide {
     @Override
     public boolean isInDataDirectory(String path, Use use) {
         return dataDirectories.contain(path, use);
+    }
+
+    @Override
+    public Mount mountAt(String path, @Nullable TreeItem copy) {
+        if (mountPoints.contains(path)) {
+            return Mount.PRESENT;
+        }
+        return copy != null && copy.isCopyOfMountPoint() ? Mount.FORMER : Mount.NONE;
     }
 
     @Override
@@ -233,7 +243,7 @@ public final class LocalSide implements SyncSide {
         return Files.notExists(top)
                 ? Collections.emptyIterator()
                 : Traverser.<TreeItem>forTree(this::children)
-                        .depthFirstPreOrder(describe(""))
+                        .depthFirstPreOrder(describeListed(""))
                         .iterator();
     }
 
@@ -289,7 +299,7 @@ public final class LocalSide implements SyncSide {
 
     private void addChild(List<TreeItem> items, String path) {
         try {
-            items.add(describe(path));
+            items.add(describeListed(path));
         } catch (IOException e) {
             if (excludes.covers(path)) {
                 items.add(new TreeItem(path, ItemType.OTHER, 0, null, -1, 0, null, null));
@@ -316,6 +326,14 @@ public final class LocalSide implements SyncSide {
                 throw new IOException("a symbolic link leads back to " + above + "; leave it out with --exclude");
             }
         }
+    }
+
+    private TreeItem describeListed(String path) throws IOException {
+        TreeItem item = describe(path);
+        if (!item.hasContent()) {
+            mountPoints.note(item.path());
+        }
+        return item;
     }
 
     private TreeItem describe(String path) throws IOException {

@@ -51,7 +51,7 @@ public final class PlanCheck {
         }
         checkCount(plans);
         for (SyncPlan plan : plans) {
-            checkDeletions(run, plan);
+            checkSourceHasFiles(run, plan);
         }
         if (plans.stream().anyMatch(plan -> plan.surplus.size() > 0)) {
             excludes.idleGlobs()
@@ -96,16 +96,15 @@ public final class PlanCheck {
         }
     }
 
-    private static void checkDeletions(TransferRun run, SyncPlan plan) {
-        TreeSync.Deletion deletion = plan.deletion;
-        Optional<String> empty = plan.emptySources.finish();
+    /** Such a source has nothing new to copy either. */
+    private static void checkSourceHasFiles(TransferRun run, SyncPlan plan) {
         // An unreadable directory looks empty too, but its failure prevents all deletions.
-        if (empty.isEmpty() || deletion.allowsEmptySource() || run.transfers().exitCode() != ExitCode.DONE) {
+        if (!plan.deletion.isWanted() || !plan.missingDisks.isSourceEmpty() || run.transfers().hasFailed()) {
             return;
         }
-        String target = plan.target().show(empty.get());
-        boolean isVolume = empty.get().isEmpty() && plan.target().isWholeVolume();
-        throw Failure.usage(plan.source().show(empty.get()) + " has no files to copy, so --delete would empty "
+        String target = plan.target().show("");
+        boolean isVolume = plan.target().isWholeVolume();
+        throw Failure.usage(plan.source().show("") + " has no files to copy, so --delete would empty "
                 + (isVolume ? "the whole volume" : target)
                 + ". Nothing was changed; check that the source is mounted. To empty "
                 + (isVolume
@@ -114,5 +113,20 @@ public final class PlanCheck {
                                 + run.moorage() + " rm -rf " + target + "`, or"
                         : "it,")
                 + " add --allow-empty-source");
+    }
+
+    /** Fails a sync for each directory whose copy it has spared. Call it last, because a failure prevents all deletions. */
+    static void reportMissingDisks(TransferRun run, SyncPlan plan) {
+        for (String directory : plan.deletion.isWanted() ? plan.missingDisks.directories() : List.<String>of()) {
+            run.transfers()
+                    .addFailure(
+                            plan.source().show(directory),
+                            Failure.of(
+                                    ExitCode.CONFLICT,
+                                    "looks like a disk that is not mounted, so nothing was deleted in "
+                                            + plan.target().show(directory)
+                                            + "; mount the disk, or exclude the directory. If its files are meant to be gone,"
+                                            + " run the command once with --allow-empty-source"));
+        }
     }
 }

@@ -60,7 +60,7 @@ final class SyncPlan {
 
     final Excludes excludes;
     final TreeSync.Deletion deletion;
-    final EmptySources emptySources = new EmptySources();
+    final MissingDisks missingDisks = new MissingDisks();
     final TreeRemoval surplus;
     final Set<String> clashes = new LinkedHashSet<>();
 
@@ -126,6 +126,10 @@ final class SyncPlan {
             String path = nextPath(order <= 0 ? sources : targets);
             visit(path, order <= 0 ? sources.next() : null, order >= 0 ? targets.next() : null);
         }
+        missingDisks.finish();
+        if (!missingDisks.directories().isEmpty()) {
+            surplus.spare(missingDisks::touches);
+        }
     }
 
     private boolean isInDataDirectory(String path) {
@@ -163,12 +167,10 @@ final class SyncPlan {
             surplus.keep(path);
             visitSource(from, to);
         } else if (to != null) {
+            watchDisks(path, null, to);
             addLone(to, Found.IN_TARGET, Found.IN_SOURCE);
             if (deletes) {
                 surplus.add(to);
-                if (to.hasContent()) {
-                    emptySources.addDeletedFile(path);
-                }
                 touchDirectories();
             }
         }
@@ -181,7 +183,7 @@ final class SyncPlan {
             loneFiles.push(new LoneFile(from.path(), Found.LEFT_OUT));
             return;
         }
-        emptySources.addSource(from);
+        watchDisks(from.path(), from, to);
         if (to == null) {
             addLone(from, Found.IN_SOURCE, Found.IN_TARGET);
         }
@@ -215,6 +217,13 @@ final class SyncPlan {
         }
         if (lack != Lack.NOTHING || target().isUpdatedInPlace()) {
             steps.add(new SyncStep(from, lack));
+        }
+    }
+
+    /** A sync without --delete watches too, so that it does not remove the marks of mount points. */
+    private void watchDisks(String path, @Nullable TreeItem from, @Nullable TreeItem to) {
+        if (kind == Kind.SYNC && !deletion.allowsEmptySource()) {
+            missingDisks.add(path, from, to, source().mountAt(path, to));
         }
     }
 
@@ -265,10 +274,14 @@ final class SyncPlan {
         return changes > 0;
     }
 
-    /** Returns all steps, of which only the selected ones write anything. */
+    /** Returns the steps that are not withheld, of which only the selected ones write anything. */
     SyncSide.Pass only(Predicate<String> isSelected) {
-        return writer -> steps.forEach(step ->
-                writer.accept(isSelected.test(step.item().path()) ? step : new SyncStep(step.item(), Lack.NOTHING)));
+        return writer -> steps.forEach(step -> {
+            String path = step.item().path();
+            if (!isWithheld(path)) {
+                writer.accept(isSelected.test(path) ? step : new SyncStep(step.item(), Lack.NOTHING));
+            }
+        });
     }
 
     /** Whether a listing with all small contents costs less than one request for each changed file. */
@@ -279,13 +292,23 @@ final class SyncPlan {
                 : smallChanges > 1 + Math.max(paths / RemoteFiles.PAGE_WITH_CONTENTS, smallBytes / PAGE_BYTES);
     }
 
+    /** Whether writing a path would replace a part of the copy of a missing disk, or the attributes of its top. */
+    boolean isWithheld(String path) {
+        return missingDisks.isOne(path)
+                || clashAt(path).filter(clash -> missingDisks.touches(clash + "/")).isPresent();
+    }
+
     /** Whether a path is a clash, or lies below one. */
     boolean isBlocked(String path) {
+        return clashAt(path).isPresent();
+    }
+
+    private Optional<String> clashAt(String path) {
         for (int end = path.length(); end > 0 && !clashes.isEmpty(); end = path.lastIndexOf('/', end - 1)) {
             if (clashes.contains(path.substring(0, end))) {
-                return true;
+                return Optional.of(path.substring(0, end));
             }
         }
-        return false;
+        return Optional.empty();
     }
 }

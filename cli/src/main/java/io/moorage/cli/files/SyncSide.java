@@ -51,6 +51,10 @@ public sealed interface SyncSide permits LocalSide, VolumeSide {
             return RemoteFiles.Entry.of(info());
         }
 
+        boolean isCopyOfMountPoint() {
+            return !hasContent() && remote != null && remote.metadata().containsKey(MountPoints.MARK);
+        }
+
         boolean hasContent() {
             return type != ItemType.DIRECTORY;
         }
@@ -61,6 +65,13 @@ public sealed interface SyncSide permits LocalSide, VolumeSide {
         READ,
         WRITE,
         WRITE_AND_DELETE
+    }
+
+    /** Whether a directory of a source is a mount point, or was one when its copy was written. */
+    enum Mount {
+        NONE,
+        PRESENT,
+        FORMER
     }
 
     /** Some steps of a plan, in the order of the listing. */
@@ -88,6 +99,11 @@ public sealed interface SyncSide permits LocalSide, VolumeSide {
 
     /** Shows the patterns the full name of a path, for {@link #isFullName}. */
     default void noteFullName(Excludes excludes, String path) {}
+
+    /** Describes a path of this source. The copy is null if the target lacks the path. */
+    default Mount mountAt(String path, @Nullable TreeItem copy) {
+        return Mount.NONE;
+    }
 
     /** Throws if --delete must not enter a listed directory. */
     default void checkDeletableIn(String directory) throws IOException {}

@@ -1,5 +1,6 @@
 package io.moorage.cli.files;
 
+import java.util.function.Consumer;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.SyncSide.TreeItem;
@@ -20,6 +21,9 @@ final class TreeRemoval {
     private final Spool<TreeItem> directories;
     /** The directories to delete that the listing has not left yet, the deepest first. */
     private final Deque<TreeItem> open = new ArrayDeque<>();
+
+    private Predicate<String> isSpared = path -> false;
+    private long spared;
 
     /** Each deleted path is printed. A deletion that fails is reported, and the others continue. */
     TreeRemoval(TransferRun run, SyncSide side) {
@@ -50,15 +54,28 @@ final class TreeRemoval {
         }
     }
 
+    /** Takes items back. Call it once, after the listing has ended. */
+    void spare(Predicate<String> isSelected) throws IOException {
+        closeDirectories();
+        isSpared = isSelected;
+        Consumer<TreeItem> count = item -> spared += isSelected.test(item.path()) ? 1 : 0;
+        files.forEach(count);
+        directories.forEach(count);
+    }
+
+    private void closeDirectories() throws IOException {
+        while (!open.isEmpty()) {
+            directories.add(open.pop());
+        }
+    }
+
     long size() {
-        return files.size() + directories.size() + open.size();
+        return files.size() + directories.size() + open.size() - spared;
     }
 
     /** Deletes the items whose paths are selected. */
     void deleteIf(Predicate<String> isSelected) throws IOException {
-        while (!open.isEmpty()) {
-            directories.add(open.pop());
-        }
+        closeDirectories();
         Transfers transfers = run.transfers();
         files.forEach(item -> delete(item, isSelected, transfers::submit));
         transfers.awaitAll();
@@ -67,7 +84,7 @@ final class TreeRemoval {
     }
 
     private void delete(TreeItem item, Predicate<String> isSelected, BiConsumer<String, Transfers.Task> executor) {
-        if (!isSelected.test(item.path())) {
+        if (!isSelected.test(item.path()) || isSpared.test(item.path())) {
             return;
         }
         run.transfers().checkNotEnded();

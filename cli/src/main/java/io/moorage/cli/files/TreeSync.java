@@ -167,11 +167,13 @@ public final class TreeSync {
         } else if (!run.choices().isDryRun()) {
             carryOut(plan);
             save(pairs);
+            PlanCheck.reportMissingDisks(run, plan);
         } else {
-            plan.steps.forEach(this::print);
+            plan.only(path -> true).feed(this::print);
             if (mayDelete(plan)) {
                 plan.surplus.deleteIf(path -> true);
             }
+            PlanCheck.reportMissingDisks(run, plan);
         }
     }
 
@@ -199,7 +201,7 @@ public final class TreeSync {
             target.write(
                     source,
                     plan.changesMuch(),
-                    writer -> plan.steps.forEach(step -> {
+                    writer -> plan.only(path -> true).feed(step -> {
                         if (!plan.isBlocked(step.item().path())) {
                             writer.accept(step);
                         }

@@ -1,5 +1,6 @@
 package io.moorage.cli.files;
 
+import java.util.Map;
 import com.google.common.base.Suppliers;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.SyncSide.ItemType;
@@ -62,15 +63,17 @@ final class TreeUpload {
             transfers.checkNotEnded();
             return;
         }
+        Map<String, String> marks =
+                side.mountAt(item.path(), null) == SyncSide.Mount.PRESENT ? Map.of(MountPoints.MARK, "true") : Map.of();
         Transfers.Task alone = switch (kind) {
             case FILE -> () -> store(source, path, guard);
             case LINK -> () -> storeLink(source, path);
             case OTHER -> throw new IllegalArgumentException(source + " cannot be stored");
             case DIRECTORY ->
                 () -> upload.owners()
-                        .send(path, RequestBody.NONE, LocalFile.of(source).options(), source, false);
+                        .send(path, RequestBody.NONE, LocalFile.of(source).options().withMetadata(marks), source, false);
         };
-        batches.get().add(new BatchUpload.Item(kind, source, path, alone, guard), item.size());
+        batches.get().add(new BatchUpload.Item(kind, source, path, marks, alone, guard), item.size());
     }
 
     private void store(Path file, RemotePath path, Transfers.Task guard) throws IOException {

@@ -198,7 +198,11 @@ public final class VolumeSide implements SyncSide {
     @Override
     public void finishSync(SyncSide source, SyncPlan plan) throws IOException {
         if (plan.touched.size() > 0 && !run.transfers().hasFailed() && isFileSystem()) {
-            write(source, false, writer -> plan.touched.forEach(directory -> writer.accept(new SyncStep(directory, Lack.ALL))));
+            write(source, false, writer -> plan.touched.forEach(directory -> {
+                if (!plan.isWithheld(directory.path())) {
+                    writer.accept(new SyncStep(directory, Lack.ALL));
+                }
+            }));
         }
     }
 

@@ -1,0 +1,60 @@
+package io.moorage.cli.files;
+
+import com.google.common.base.Splitter;
+import com.google.common.base.Suppliers;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.NullMarked;
+
+/** The mount points that the listing of a local tree has met. Thread-safe. */
+@NullMarked
+final class MountPoints {
+    /** The copy of a mount point has this metadata, so that a later sync from any machine or account knows of the disk. */
+    static final String MARK = "mount-point";
+
+    private static final String IDENTITY = "unix:dev,ino";
+
+    private final Path top;
+    private final Supplier<Set<String>> ofKernel = Suppliers.memoize(MountPoints::readTable);
+    /** The device and the inode of each mount point, by its path in the tree. */
+    private final Map<String, Map<String, Object>> found = new ConcurrentHashMap<>();
+
+    MountPoints(Path top) {
+        this.top = top;
+    }
+
+    /** Only this table shows a bind mount inside one file system. See proc_pid_mountinfo(5). */
+    private static Set<String> readTable() {
+        try {
+            return new String(Files.readAllBytes(Path.of("/proc/self/mountinfo")), StandardCharsets.UTF_8)
+                    .lines()
+                    .map(line -> Splitter.on(' ').splitToList(line).get(4).replace("\\040", " "))
+                    .collect(Collectors.toSet());
+        } catch (IOException e) {
+            // Only Linux has the table.
+            return Set.of();
+        }
+    }
+
+    /** Examines a listed directory. */
+    void note(String directory) throws IOException {
+        Path path = top.resolve(directory);
+        Path parent = path.getParent();
+        if (parent == null
+                || ofKernel.get().contains(path.toString())
+                || !Files.getAttribute(path, "unix:dev").equals(Files.getAttribute(parent, "unix:dev"))) {
+            found.put(directory, Files.readAttributes(path, IDENTITY));
+        }
+    }
+
+    boolean contains(String directory) {
+        return found.containsKey(directory);
+    }
+}
