@@ -1,19 +1,26 @@
 package io.moorage.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.collect.Maps;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.testkit.DiskDamage;
+import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -117,6 +124,119 @@ class SyncProperties {
         }
     }
 
+    @Property(tries = 1, seed = "103", shrinking = ShrinkingMode.OFF)
+    void eachNightCopiesALivingHome(@ForAll long seed) throws Exception {
+        Path home = Files.createTempDirectory("nights");
+        try (RestCluster cluster = new RestCluster(home, RestCluster.LIMITS);
+                CommandPlaces opened = new CommandPlaces(home, cluster.url())) {
+            places = opened;
+            random = new Random(seed);
+            places.expect(0, "volume", "create", "plain");
+            places.expect(0, "volume", "create", "tree", "--mountable");
+            String source = home + "/me/";
+            List<String> volumes = new ArrayList<>(List.of("plain:me/", "tree:me/"));
+            LivingHome living = new LivingHome(Path.of(source), random);
+            for (int night = 0; night < 30; night++) {
+                Collections.shuffle(volumes, random);
+                living.work();
+                syncWhileProgramsEnd(living, source, volumes.get(0));
+                // A second job passes the copy on.
+                String mirror = random.nextBoolean() ? volumes.get(1) : home + "/mirror/";
+                String said = places.expect(0, "sync", "--delete", source, volumes.get(0))
+                        + places.expect(0, "sync", "--delete", volumes.get(0), mirror);
+                assertThat(List.of(places.read(volumes.get(0)), places.read(mirror)))
+                        .as("night %d: %s", night, said)
+                        .containsOnly(places.read(source));
+            }
+        } finally {
+            DiskDamage.deleteTree(home);
+        }
+    }
+
+    /** The command reports a socket while it plans. That is the moment at which the programs end. */
+    private void syncWhileProgramsEnd(LivingHome living, String source, String target) throws IOException {
+        Path socket = Path.of(source, List.of("a", "docs/!", "project/!", "z").get(random.nextInt(4)));
+        try (ServerSocketChannel agent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            agent.bind(UnixDomainSocketAddress.of(socket));
+        }
+        List<String> changed = new ArrayList<>();
+        CommandPlaces.Said said = places.run(List.of("sync", "--delete", source, target), new ByteArrayOutputStream() {
+            @Override
+            public synchronized void write(byte[] bytes, int offset, int length) {
+                super.write(bytes, offset, length);
+                if (changed.isEmpty()) {
+                    assertThatNoException().isThrownBy(() -> changed.addAll(living.endPrograms()));
+                }
+            }
+        });
+        Files.delete(socket);
+        assertThat(said.exitCode()).as(said.text()).isZero();
+        Predicate<String> isAtRest = path -> changed.stream().noneMatch(path::startsWith);
+        assertThat(Maps.filterKeys(places.read(target), isAtRest::test))
+                .as(said.text())
+                .isEqualTo(Maps.filterKeys(places.read(source), isAtRest::test));
+    }
+
+    /** A followed link to another file system stands for a mount, which only root could make. */
+    @Property(tries = 1, seed = "103", shrinking = ShrinkingMode.OFF)
+    void unmountedDiskKeepsItsCopyAndStopsNothingElse(@ForAll long seed) throws Exception {
+        assumeTrue(Files.isWritable(Path.of("/dev/shm")));
+        Path home = Files.createTempDirectory("disks");
+        Path disk = Files.createTempDirectory(Path.of("/dev/shm"), "disk");
+        try (RestCluster cluster = new RestCluster(home, RestCluster.LIMITS);
+                CommandPlaces opened = new CommandPlaces(home, cluster.url())) {
+            places = opened;
+            random = new Random(seed);
+            places.expect(0, "volume", "create", "plain");
+            places.expect(0, "volume", "create", "tree", "--mountable");
+            for (String name : List.of("a", "b", "d/c")) {
+                places.write(disk + "/" + name, name);
+            }
+            for (String volume : List.of("plain", "tree")) {
+                unmount(disk, home + "/" + volume + "/", volume + ":copy/");
+            }
+        } finally {
+            DiskDamage.deleteTree(home);
+            DiskDamage.deleteTree(disk);
+        }
+    }
+
+    private void unmount(Path disk, String source, String target) throws IOException {
+        String[] nightly = {"sync", "--delete", "--follow-links", "--max-delete=3", source, target};
+        places.write(source + "media/", "");
+        places.write(source + "day0", "");
+        Path mountPoint = Files.createSymbolicLink(Path.of(source, "media/disk"), disk);
+        places.expect(0, nightly);
+        assertThat(places.expect(0, "sync", "--dry-run", "--follow-links", source, target))
+                .contains("found 0 changes");
+        Files.delete(mountPoint);
+        // The mount point is empty, gets a stray file, gets a file in place of a directory, or is gone with its parent.
+        List<String> states = new ArrayList<>(List.of("media/disk/", "media/disk/stray", "media/disk/d", "other/"));
+        Collections.shuffle(states, random);
+        for (int night = 0; night < states.size(); night++) {
+            places.remove(source + "media");
+            places.write(source + states.get(night), "");
+            Files.move(Path.of(source, "day" + night), Path.of(source, "day" + (night + 1)));
+            String said = places.expect(4, nightly);
+            assertThat(places.read(target))
+                    .as(said)
+                    .containsKeys("media/disk/a", "media/disk/b", "media/disk/d/c", "day" + (night + 1))
+                    .doesNotContainKey("day" + night);
+            // This must not disarm the guard.
+            places.run(List.of("sync", source, target));
+        }
+        // The disk's files have moved into the directory for good.
+        places.remove(source + "media");
+        for (String name : List.of("a", "b", "d/c")) {
+            places.write(source + "media/disk/" + name, name);
+        }
+        places.expect(0, nightly);
+        places.remove(source + "media/disk/d");
+        Files.delete(mountPoint.resolve("a"));
+        places.expect(0, nightly);
+        assertThat(places.read(target)).isEqualTo(places.read(source));
+    }
+
     private void refuses(int exitCode, String source, String target, List<String> line) throws IOException {
         List<Map<String, String>> before = List.of(places.read(source), places.read(target));
         String said = places.expect(exitCode, line.toArray(String[]::new));
@@ -128,7 +248,9 @@ class SyncProperties {
         places.remove(source + "mnt/disk");
         places.write(source + "mnt/lost+found/", "");
         for (int night = 0; night < 2; night++) {
-            refuses(2, source, target, line);
+            places.write(source + "new" + night, "3");
+            assertThat(places.expect(4, line.toArray(String[]::new))).contains("mnt/: looks like a disk");
+            assertThat(places.read(target)).containsKeys("mnt/disk/file", "new" + night);
             // A sync of the empty directory must not disarm the check.
             places.expect(0, "sync", source, target);
         }

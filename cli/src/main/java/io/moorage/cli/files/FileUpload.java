@@ -93,7 +93,8 @@ public final class FileUpload {
                 continue;
             }
             hasStored = true;
-            LocalFile now = LocalFile.of(source);
+            // The server has compared the digest, so the copy of a file that was removed meanwhile is whole.
+            LocalFile now = prefix != null && Files.notExists(source) ? before : LocalFile.of(source);
             boolean hasGrown = now.size() > before.size();
             if (now.equals(before) || (hasGrown && prefix != null && prefix.isStillIn(source))) {
                 checkSize(source, before.size(), entry.get());

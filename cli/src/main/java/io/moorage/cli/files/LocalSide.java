@@ -270,8 +270,15 @@ public final class LocalSide implements SyncSide {
 
         @SuppressWarnings("StreamResourceLeak") // computeNext closes the stream.
         private void open() throws IOException {
-            checkNoLoop(resolve(path));
-            stream = Files.newDirectoryStream(resolve(path));
+            try {
+                checkNoLoop(resolve(path));
+                stream = Files.newDirectoryStream(resolve(path));
+            } catch (IOException e) {
+                if (hasVanished(path, e)) {
+                    return;
+                }
+                throw e;
+            }
             files = stream.iterator();
             hasMore = true;
         }
@@ -301,6 +308,9 @@ public final class LocalSide implements SyncSide {
         try {
             items.add(describeListed(path));
         } catch (IOException e) {
+            if (hasVanished(path, e)) {
+                return;
+            }
             if (excludes.covers(path)) {
                 items.add(new TreeItem(path, ItemType.OTHER, 0, null, -1, 0, null, null));
             } else if (isOfPut && path.contains("\ufffd")) {
@@ -316,6 +326,47 @@ public final class LocalSide implements SyncSide {
                 run.transfers().addFailure(show(path), Failure.of(ExitCode.FAILED, reason, e));
             }
         }
+    }
+
+    @Override
+    public Transfers.Task unlessVanished(TreeItem item, Transfers.Task task) {
+        return () -> {
+            try {
+                task.run();
+            } catch (IOException e) {
+                if (!hasVanished(item.path(), e) && !isNowDirectory(item)) {
+                    throw e;
+                }
+                run.transfers().addVanished(show(item.path()));
+                run.progress().expect(-item.size());
+            }
+        };
+    }
+
+    private boolean isNowDirectory(TreeItem item) {
+        return item.hasContent() && Files.isDirectory(resolve(item.path()), LinkOption.NOFOLLOW_LINKS);
+    }
+
+    /**
+     * Whether a failure means that a program has removed a listed path. A name that Java cannot decode, a link without a target, and the
+     * files of a disk that was unmounted meanwhile cannot be found either, but they must keep --delete from deleting.
+     */
+    private boolean hasVanished(String path, IOException failure) {
+        if (path.contains("\ufffd") || !mountPoints.areInPlaceAbove(path)) {
+            return false;
+        }
+        Path file = resolve(path);
+        for (Path each = file; each != null && !each.equals(top); each = each.getParent()) {
+            if (followsLinks && Files.isSymbolicLink(each) && !Files.exists(each)) {
+                return false;
+            }
+            boolean wasDirectory = !each.equals(file) || path.endsWith("/");
+            if (wasDirectory && Files.isRegularFile(each, LinkOption.NOFOLLOW_LINKS)) {
+                return true;
+            }
+        }
+        // The name may exist again by now, because some editors remove a file before they write it anew.
+        return failure instanceof NoSuchFileException;
     }
 
     private void checkNoLoop(Path directory) throws IOException {
@@ -380,7 +431,8 @@ public final class LocalSide implements SyncSide {
     /** Refuses a directory on another device than the top. Files are not compared, because overlayfs gives them other devices. */
     @Override
     public void checkDeletableIn(String directory) throws IOException {
-        if (!Objects.equals(Files.getAttribute(top, "unix:dev"), Files.getAttribute(resolve(directory), "unix:dev"))) {
+        if (mountPoints.contains(directory)
+                && !Objects.equals(Files.getAttribute(top, "unix:dev"), Files.getAttribute(resolve(directory), "unix:dev"))) {
             throw Failure.usage("--delete would reach into another file system at " + show(directory)
                     + ", so nothing was changed; exclude that directory, and sync it separately");
         }

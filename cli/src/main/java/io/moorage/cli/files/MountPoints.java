@@ -26,6 +26,8 @@ final class MountPoints {
     /** The device and the inode of each mount point, by its path in the tree. */
     private final Map<String, Map<String, Object>> found = new ConcurrentHashMap<>();
 
+    private volatile Map<String, Object> identityOfTop = Map.of();
+
     MountPoints(Path top) {
         this.top = top;
     }
@@ -47,6 +49,9 @@ final class MountPoints {
     void note(String directory) throws IOException {
         Path path = top.resolve(directory);
         Path parent = path.getParent();
+        if (directory.isEmpty()) {
+            identityOfTop = Files.readAttributes(path, IDENTITY);
+        }
         if (parent == null
                 || ofKernel.get().contains(path.toString())
                 || !Files.getAttribute(path, "unix:dev").equals(Files.getAttribute(parent, "unix:dev"))) {
@@ -56,5 +61,20 @@ final class MountPoints {
 
     boolean contains(String directory) {
         return found.containsKey(directory);
+    }
+
+    /** Whether the top and the mount points above a path are still the directories that were listed. */
+    boolean areInPlaceAbove(String path) {
+        return hasIdentity("", identityOfTop)
+                && found.entrySet().stream()
+                        .allMatch(each -> !path.startsWith(each.getKey()) || hasIdentity(each.getKey(), each.getValue()));
+    }
+
+    private boolean hasIdentity(String directory, Map<String, Object> identity) {
+        try {
+            return Files.readAttributes(top.resolve(directory), IDENTITY).equals(identity);
+        } catch (IOException e) {
+            return false;
+        }
     }
 }

@@ -151,6 +151,9 @@ public sealed interface SyncSide permits LocalSide, VolumeSide {
     /** Whether the side stores links and owners, and changes the time of a directory with its contents. */
     boolean isFileSystem();
 
+    /** Wraps a task that reads a listed item. If the item has vanished since the listing, it is left out, and the task does not fail. */
+    Transfers.Task unlessVanished(TreeItem item, Transfers.Task task);
+
     byte[] sha256(TreeItem item) throws IOException;
 
     /** Reads the whole content of a file or link, and throws if that fails. */

@@ -173,6 +173,10 @@ public final class Transfers implements AutoCloseable {
         warn.accept(path + " " + reason + " and is left out");
     }
 
+    void addVanished(String path) {
+        addLeftOut(path, "has vanished during the run");
+    }
+
     /** Records a file that was transferred without some of its properties. @param what a plural, such as "owners" */
     void addNotCarried(String what, String reason, String path) {
         addNotCarried(what, reason, "--no-owners transfers without them", path);

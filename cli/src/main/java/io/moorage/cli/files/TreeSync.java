@@ -221,10 +221,10 @@ public final class TreeSync {
         plan.steps.forEach(step -> {
             TreeItem item = step.item();
             if (item.hasContent() && plan.isBlocked(item.path())) {
-                transfers.submit(source.show(item.path()), () -> {
+                transfers.submit(source.show(item.path()), source.unlessVanished(item, () -> {
                     target.checkName(item.path());
                     source.checkReadable(item);
-                });
+                }));
             }
         });
         transfers.awaitAll();

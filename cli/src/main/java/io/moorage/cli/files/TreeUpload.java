@@ -54,12 +54,12 @@ final class TreeUpload {
         }
         Transfers.Task guard = () -> side.checkNotRedirected(item);
         if (run.choices().isDryRun()) {
-            transfers.run(source.toString(), () -> {
+            transfers.run(source.toString(), side.unlessVanished(item, () -> {
                 TargetChecks.checkName(path);
                 if (kind != ItemType.FILE || !upload.skips(source, path)) {
                     run.addPlanned("write", path);
                 }
-            });
+            }));
             transfers.checkNotEnded();
             return;
         }
@@ -73,7 +73,7 @@ final class TreeUpload {
                 () -> upload.owners()
                         .send(path, RequestBody.NONE, LocalFile.of(source).options().withMetadata(marks), source, false);
         };
-        batches.get().add(new BatchUpload.Item(kind, source, path, marks, alone, guard), item.size());
+        batches.get().add(new BatchUpload.Item(kind, source, path, marks, side.unlessVanished(item, alone), guard), item.size());
     }
 
     private void store(Path file, RemotePath path, Transfers.Task guard) throws IOException {

@@ -1,5 +1,6 @@
 package io.moorage.cli.files;
 
+import io.moorage.cli.Failure;
 import java.util.function.Function;
 import java.util.function.Consumer;
 import java.util.Deque;
@@ -189,7 +190,7 @@ public final class VolumeSide implements SyncSide {
             String path = step.item().path();
             if (step.lack() != Lack.NOTHING) {
                 FileInfo file = newest.apply(step.item());
-                run.transfers().submit(show(path), () -> copy.copy(resolve(path), file, target.resolve(path), target.replaces || file.isDirectory()));
+                run.transfers().submit(show(path), unlessVanished(step.item(), () -> copy.copy(resolve(path), file, target.resolve(path), target.replaces || file.isDirectory())));
             }
         });
         run.transfers().awaitAll();
@@ -289,6 +290,23 @@ public final class VolumeSide implements SyncSide {
                 file.version(),
                 file.modifiedAt(),
                 file);
+    }
+
+    @Override
+    public Transfers.Task unlessVanished(TreeItem item, Transfers.Task task) {
+        return () -> {
+            try {
+                task.run();
+            } catch (ApiException.NotFound | ApiException.ConditionFailed | Failure e) {
+                // The files of a snapshot vanish only with the whole snapshot.
+                boolean isPresentState = top.state().isEmpty() && !top.key().startsWith(".snapshot/");
+                if (!isPresentState || files.find(item.info().key()).isPresent()) {
+                    throw e;
+                }
+                run.transfers().addVanished(show(item.path()));
+                run.progress().expect(-item.size());
+            }
+        };
     }
 
     /** Reads the file if the volume has no digest of it, as after a write by S3 or a mount. */

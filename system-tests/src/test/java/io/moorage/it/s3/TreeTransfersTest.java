@@ -232,6 +232,58 @@ class TreeTransfersTest {
     }
 
     @Test
+    void vanishedFilesAreLeftOutButAVanishedSourceDeletesNothing() throws Exception {
+        VolumeStore volume = S3Fixture.volume("tree-vanishing");
+        Path source = smallFiles(4);
+        Files.write(source.resolve("large"), TestFiles.content(100_000));
+        try (Proxy proxy = new Proxy(false)) {
+            proxy.hook = request -> {
+                if (request.endsWith("/batch") && Files.deleteIfExists(source.resolve("large"))) {
+                    for (String name : List.of("0/0", "1/1", "1", "2/2")) {
+                        Files.delete(source.resolve(name));
+                    }
+                    Files.createFile(source.resolve("1"));
+                    Files.createDirectory(source.resolve("2/2"));
+                }
+            };
+            assertThat(moorage(0, "put", "-r", source + "/.", "tree-vanishing:"))
+                    .contains("stored 1 file,", "large has vanished", "0/0 has", "1/1 has", "2/2 has");
+        }
+        moorage(0, "sync", "--delete", source.toString(), "tree-vanishing:");
+        Files.move(source.resolve("3/3"), source.resolve("3/renamed"));
+        try (Proxy proxy = new Proxy(false)) {
+            proxy.hook = request -> {
+                if (request.endsWith("/batch") && Files.exists(source.resolve("3"))) {
+                    Files.move(source, directory.resolve("unmounted"));
+                    Files.createDirectory(source);
+                }
+            };
+            assertThat(moorage(1, "sync", "--delete", source.toString(), "tree-vanishing:"))
+                    .contains("nothing was deleted");
+        }
+        assertThat(volume.stat("3/3", CallOptions.DEFAULT)).isPresent();
+    }
+
+    @Test
+    void filesThatVanishFromAVolumeAreLeftOut() throws Exception {
+        VolumeStore volume = S3Fixture.volume("tree-living");
+        S3Fixture.volume("tree-mirror");
+        for (String target : List.of(directory + "/copy", "tree-mirror:", "tree-living:copy")) {
+            for (String key : List.of("d/gone", "d/kept")) {
+                TestFiles.put(volume, key, TestFiles.content(100_000), CallOptions.DEFAULT);
+            }
+            try (Proxy proxy = new Proxy(false)) {
+                proxy.hook = request -> {
+                    if (request.matches("(GET|POST) [^?]*/gone.*")) {
+                        volume.delete("d/gone", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
+                    }
+                };
+                assertThat(moorage(0, "sync", "tree-living:d", target)).contains("copied 1 file,", "gone has vanished");
+            }
+        }
+    }
+
+    @Test
     void downloadsWithoutAModeExposeNothing() throws Exception {
         S3Fixture.volume("tree-private");
         try (S3Client s3 = S3Clients.of(TestUsers.ADMIN, S3Fixture.endpoint()).build()) {
