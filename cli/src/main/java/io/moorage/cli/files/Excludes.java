@@ -30,8 +30,9 @@ public final class Excludes {
      * @param topName the argument's name and "/", or empty if patterns do not see the name
      * @param hasDirectory whether the tree has the pattern's {@link #leadingDirectory}, so that a new file there could match
      * @param matchesKey whether it matches the whole key of a listed entry
+     * @param matchesFullName whether it matches the absolute name of a listed local path, or the name from the working directory
      */
-    record IdlePattern(String text, String topName, boolean hasDirectory, boolean matchesKey) {}
+    record IdlePattern(String text, String topName, boolean hasDirectory, boolean matchesKey, boolean matchesFullName) {}
 
     private record Alternative(
             String glob,
@@ -40,7 +41,8 @@ public final class Excludes {
             AtomicBoolean hasMatched,
             @Nullable Pattern directory,
             AtomicBoolean hasDirectory,
-            AtomicBoolean matchesKey) {
+            AtomicBoolean matchesKey,
+            AtomicBoolean matchesFullName) {
         static Alternative of(String glob, String text) {
             String leading = leadingDirectory(text);
             String anchor =
@@ -51,6 +53,7 @@ public final class Excludes {
                     compile(text, glob),
                     new AtomicBoolean(),
                     leading.isEmpty() ? null : compile(anchor + leading, glob),
+                    new AtomicBoolean(),
                     new AtomicBoolean(),
                     new AtomicBoolean());
         }
@@ -117,6 +120,17 @@ public final class Excludes {
         }
     }
 
+    /** Notes the patterns that would match a path if they saw the name of the local top before it. */
+    void noteFullName(FullNames.LocalTop names, String path) {
+        for (Alternative each : patterns) {
+            if (each.directory != null
+                    && !each.hasMatched.get()
+                    && each.pattern.matcher(names.seenBy(each.text) + path).find()) {
+                each.matchesFullName.set(true);
+            }
+        }
+    }
+
     private boolean matches(Pattern pattern, String path) {
         return (!path.isEmpty() && pattern.matcher(path).find())
                 || (!top.isEmpty() && pattern.matcher(top + path).find());
@@ -125,7 +139,7 @@ public final class Excludes {
     List<IdlePattern> idlePatterns() {
         return patterns.stream()
                 .filter(each -> !each.hasMatched.get())
-                .map(each -> new IdlePattern(each.text, top, each.hasDirectory.get(), each.matchesKey.get()))
+                .map(each -> new IdlePattern(each.text, top, each.hasDirectory.get(), each.matchesKey.get(), each.matchesFullName.get()))
                 .toList();
     }
 

@@ -13,13 +13,60 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Recognizes an exclude pattern that is a full name: it is written like an argument of the command, instead of as a path below the
  * argument. Such a pattern does not exclude the files that the user meant.
+ *
+ * <p>An ordinary pattern can begin like a full name by chance, as "/tmp/**" does for a tree below /tmp. Two things show that. As a full
+ * name, it would exclude all that the command names. Or it shares only one name with the argument, and as a full name matches nothing either.
  */
 @NullMarked
 final class FullNames {
     private FullNames() {}
 
+    /** The names of a local directory from the root and from the working directory. Each ends in "/", and neither begins with it. */
+    record LocalTop(String absolute, String relative) {
+        static LocalTop of(Path argument, Path workingDirectory) throws IOException {
+            Path top = LocalSide.realPath(workingDirectory.resolve(argument));
+            return new LocalTop(top.toString().substring(1) + "/", LocalSide.realPath(workingDirectory).relativize(top) + "/");
+        }
+
+        String seenBy(String pattern) {
+            return pattern.startsWith("/") ? absolute : relative;
+        }
+    }
+
     /** Whether a pattern is the full name of a local argument, or of something in it. */
-    static boolean isLocal(IdlePattern pattern, Path argument, Path workingDirectory) throws IOException {
+    static boolean isLocal(IdlePattern pattern, Path argument, Path workingDirectory, boolean isOnlyArgument) throws IOException {
+        if (!readsAsLocal(pattern, argument, workingDirectory)) {
+            return false;
+        }
+        List<String> ofTop = Excludes.segments(LocalTop.of(argument, workingDirectory).seenBy(pattern.text()));
+        List<String> names = Excludes.segments(Excludes.withoutAnchor(pattern.text()));
+        int shared = countShared(names, ofTop);
+        boolean isAbove = shared < ofTop.size();
+        if (shared > 0 && areOnlyStars(names.subList(shared, names.size()))) {
+            // With other arguments, a user may want to exclude this one.
+            return !isOnlyArgument && !(shared == 1 && isAbove);
+        }
+        if (shared != 1 || Files.isRegularFile(workingDirectory.resolve(argument))) {
+            return true;
+        }
+        // A "**" reaches every tree below the shared name, so its matches prove nothing.
+        return pattern.matchesFullName() && !(isAbove && names.size() > 1 && names.get(1).contains("**"));
+    }
+
+    private static int countShared(List<String> names, List<String> others) {
+        int shared = 0;
+        while (shared < Math.min(names.size(), others.size()) && names.get(shared).equals(others.get(shared))) {
+            shared++;
+        }
+        return shared;
+    }
+
+    /** Whether the end of a pattern matches everything in a directory. */
+    private static boolean areOnlyStars(List<String> names) {
+        return List.of("*", "**", "**/*").contains(String.join("/", names));
+    }
+
+    private static boolean readsAsLocal(IdlePattern pattern, Path argument, Path workingDirectory) throws IOException {
         String leading = Excludes.leadingDirectory(pattern.text());
         boolean isAbsolute = pattern.text().startsWith("/");
         Path named = workingDirectory.toAbsolutePath().resolve(argument);
@@ -99,10 +146,15 @@ final class FullNames {
     }
 
     /** Whether a pattern is the full name of a directory in a volume, or of something in it. */
-    static boolean isRemote(IdlePattern pattern, RemotePath top) {
-        if (pattern.matchesKey()
-                || pattern.text().startsWith(top.volume() + ":")
-                || pattern.text().startsWith(top.toString())) {
+    static boolean isRemote(IdlePattern pattern, RemotePath top, boolean isOnlyArgument) {
+        if (pattern.text().startsWith(top.volume() + ":") || pattern.text().startsWith(top.toString())) {
+            return true;
+        }
+        List<String> names = Excludes.segments(Excludes.withoutAnchor(pattern.text()));
+        if (isOnlyArgument && areOnlyStars(names.subList(countShared(names, Excludes.segments(top.key())), names.size()))) {
+            return false;
+        }
+        if (pattern.matchesKey()) {
             return true;
         }
         // A single name proves nothing, because paths such as "src/src" are common.

@@ -55,6 +55,7 @@ public final class LocalSide implements SyncSide {
     private final boolean skipsExisting;
     private final DataDirectories dataDirectories;
     private final MountPoints mountPoints;
+    private final FullNames.LocalTop names;
 
     /** The directory need not exist. It is followed if it is a link itself. */
     public LocalSide(TransferRun run, Path directory, boolean followsLinks) throws IOException {
@@ -80,6 +81,7 @@ public final class LocalSide implements SyncSide {
         this.top = Files.exists(directory) ? directory.toRealPath() : directory;
         this.dataDirectories = new DataDirectories(run, top);
         this.mountPoints = new MountPoints(top);
+        this.names = FullNames.LocalTop.of(directory, Path.of(""));
         this.followsLinks = followsLinks;
         this.owners = new LocalOwners(run.transfers(), run.choices().carriesOwners());
     }
@@ -199,8 +201,14 @@ public final class LocalSide implements SyncSide {
     }
 
     @Override
-    public boolean isFullName(Excludes.IdlePattern pattern) throws IOException {
-        return FullNames.isLocal(pattern, argument, Path.of(""));
+    public boolean isFullName(Excludes.IdlePattern pattern, boolean isOnlyArgument) throws IOException {
+        return FullNames.isLocal(pattern, argument, Path.of(""), isOnlyArgument);
+    }
+
+    @Override
+    public void noteFullName(Excludes patterns, String path, boolean isOwn) {
+        // A local name may be meant to protect a file from being replaced, or its copy from being deleted.
+        patterns.noteFullName(names, path);
     }
 
     /** Throws if a file of the plan has become a symbolic link, or now lies below one. */

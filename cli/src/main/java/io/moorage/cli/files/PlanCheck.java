@@ -40,14 +40,15 @@ public final class PlanCheck {
 
     void check(TransferRun run, List<SyncPlan> plans) throws IOException {
         Excludes excludes = run.choices().excludes();
+        boolean isOnlyArgument = plans.size() + storedFiles.size() + removedFiles.size() == 1;
         for (SyncPlan plan : plans) {
             for (IdlePattern pattern : plan.excludes.idlePatterns()) {
-                checkPattern(pattern, plan.source());
-                checkPattern(pattern, plan.target());
+                checkPattern(pattern, plan.source(), isOnlyArgument);
+                checkPattern(pattern, plan.target(), isOnlyArgument);
             }
         }
         for (UploadSources.Placed file : storedFiles) {
-            checkFile(file.excludes(), file.source());
+            checkFile(file.excludes(), file.source(), isOnlyArgument);
         }
         checkCount(plans);
         for (SyncPlan plan : plans) {
@@ -61,9 +62,9 @@ public final class PlanCheck {
     }
 
     /** Refuses a pattern that is the full name of a file argument. */
-    private static void checkFile(Excludes excludes, Path file) throws IOException {
+    private static void checkFile(Excludes excludes, Path file, boolean isOnlyArgument) throws IOException {
         for (IdlePattern pattern : excludes.idlePatterns()) {
-            if (FullNames.isLocal(pattern, file, Path.of(""))) {
+            if (FullNames.isLocal(pattern, file, Path.of(""), isOnlyArgument)) {
                 throw Failure.usage("--exclude is '" + pattern.text()
                         + "', which matches nothing, so nothing was changed; to leave out " + file
                         + ", write only its name, " + file.getFileName());
@@ -71,11 +72,11 @@ public final class PlanCheck {
         }
     }
 
-    private static void checkPattern(IdlePattern idle, SyncSide side) throws IOException {
+    private static void checkPattern(IdlePattern idle, SyncSide side, boolean isOnlyArgument) throws IOException {
         String pattern = idle.text();
         if (pattern.startsWith("~/")
                 || pattern.matches("(?s)(.*/)?\\.\\.(/.*)?|.*(//|/\\./).*")
-                || side.isFullName(idle)) {
+                || side.isFullName(idle, isOnlyArgument)) {
             throw Failure.usage("--exclude is '" + pattern
                     + "', which matches nothing, so nothing was changed; write the path below "
                     + side.show("") + ", such as /cache/ for " + side.show("cache/")

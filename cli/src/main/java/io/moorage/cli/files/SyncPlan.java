@@ -150,7 +150,8 @@ final class SyncPlan {
             return;
         }
         if (!excludes.isEmpty()) {
-            (from != null ? source() : target()).noteFullName(excludes, path);
+            source().noteFullName(excludes, path, from != null);
+            target().noteFullName(excludes, path, from == null);
         }
         if (isExcluded.test(path) || fileAbove(path, Found.LEFT_OUT).isPresent() || isInDataDirectory(path)) {
             if (to != null) {

@@ -97,8 +97,8 @@ public sealed interface SyncSide permits LocalSide, VolumeSide {
         return false;
     }
 
-    /** Shows the patterns the full name of a path, for {@link #isFullName}. */
-    default void noteFullName(Excludes excludes, String path) {}
+    /** Shows the patterns the full name of a path, for {@link #isFullName}. The path is the source's own unless only the target has it. */
+    void noteFullName(Excludes excludes, String path, boolean isOwn);
 
     /** Describes a path of this source. The copy is null if the target lacks the path. */
     default Mount mountAt(String path, @Nullable TreeItem copy) {
@@ -146,7 +146,7 @@ public sealed interface SyncSide permits LocalSide, VolumeSide {
     String show(String path);
 
     /** Whether a pattern is the full name of this side, or of something in it; see {@link FullNames}. */
-    boolean isFullName(Excludes.IdlePattern pattern) throws IOException;
+    boolean isFullName(Excludes.IdlePattern pattern, boolean isOnlyArgument) throws IOException;
 
     /** Whether the side stores links and owners, and changes the time of a directory with its contents. */
     boolean isFileSystem();

@@ -104,8 +104,10 @@ public final class VolumeSide implements SyncSide {
     }
 
     @Override
-    public void noteFullName(Excludes excludes, String path) {
-        excludes.noteKey(top.key(), path);
+    public void noteFullName(Excludes excludes, String path, boolean isOwn) {
+        if (isOwn) {
+            excludes.noteKey(top.key(), path);
+        }
     }
 
     @Override
@@ -133,8 +135,8 @@ public final class VolumeSide implements SyncSide {
     }
 
     @Override
-    public boolean isFullName(Excludes.IdlePattern pattern) {
-        return FullNames.isRemote(pattern, top);
+    public boolean isFullName(Excludes.IdlePattern pattern, boolean isOnlyArgument) {
+        return FullNames.isRemote(pattern, top, isOnlyArgument);
     }
 
     FileUpload upload() {
