@@ -1,5 +1,7 @@
 package io.moorage.cli.files;
 
+import io.moorage.cli.files.Scratch.Block;
+import java.nio.file.Path;
 import com.google.common.collect.Iterators;
 import io.moorage.protocol.Reasons;
 import io.moorage.sdk.model.Wire;
@@ -23,12 +25,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
-/** A list of records of any length: the first are in memory, and the rest in a temporary file. Add all, then read. Not thread-safe. */
+/** A list of records of any length: the first are in memory, and the rest in a {@link Scratch}. Add all, then read. Not thread-safe. */
 @NullMarked
 final class Spool<T> {
-    private record Block(long position, int length) {}
-
-    /** The memory and the one temporary file that all spools of a command share, however many arguments the command has. */
+    /** The memory and the scratch space that all spools of a command share, however many arguments the command has. */
     static final class Storage implements Closeable {
         private static final int MAX_IN_MEMORY = 20_000;
         private static final int MAX_UNWRITTEN_BYTES = 256 << 10;
@@ -36,7 +36,12 @@ final class Spool<T> {
         private final Map<Spool<?>, ByteArrayOutputStream> unwritten = new LinkedHashMap<>();
         private int unwrittenBytes;
         private int inMemory;
-        private @Nullable FileChannel file;
+        private final Scratch scratch;
+
+        /** The directories for temporary files are tried in their order. */
+        Storage(List<Path> directories) {
+            this.scratch = new Scratch(directories, Runtime.getRuntime().maxMemory() / 4);
+        }
 
         private void append(Spool<?> spool, byte[] line) throws IOException {
             unwritten.computeIfAbsent(spool, key -> new ByteArrayOutputStream()).writeBytes(line);
@@ -48,38 +53,16 @@ final class Spool<T> {
 
         /** Writes one block for each spool that has unwritten records. */
         void flush() throws IOException {
-            try {
-                for (Map.Entry<Spool<?>, ByteArrayOutputStream> each : unwritten.entrySet()) {
-                    if (file == null) {
-                        // On Unix this option removes the name at once, so that a killed command leaves nothing.
-                        file = FileChannel.open(
-                                Files.createTempFile("moorage-", ".plan"),
-                                StandardOpenOption.READ,
-                                StandardOpenOption.WRITE,
-                                StandardOpenOption.DELETE_ON_CLOSE);
-                    }
-                    long end = file.size();
-                    each.getValue().writeTo(Channels.newOutputStream(file.position(end)));
-                    each.getKey().blocks.add(new Block(end, each.getValue().size()));
-                }
-            } catch (IOException e) {
-                throw new IOException(
-                        "cannot write the plan to " + System.getProperty("java.io.tmpdir") + ": " + Reasons.of(e), e);
+            for (Map.Entry<Spool<?>, ByteArrayOutputStream> each : unwritten.entrySet()) {
+                each.getKey().blocks.add(scratch.add(each.getValue().toByteArray()));
             }
             unwritten.clear();
             unwrittenBytes = 0;
         }
 
-        private byte[] read(Block block) throws IOException {
-            return Channels.newInputStream(Objects.requireNonNull(file).position(block.position))
-                    .readNBytes(block.length);
-        }
-
         @Override
         public void close() throws IOException {
-            if (file != null) {
-                file.close();
-            }
+            scratch.close();
         }
     }
 
@@ -119,7 +102,7 @@ final class Spool<T> {
 
     private Iterator<T> read(Block block) {
         try {
-            return Wire.JSON.readerFor(type).readValues(storage.read(block));
+            return Wire.JSON.readerFor(type).readValues(block.read());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -1,5 +1,6 @@
 package io.moorage.cli.files;
 
+import java.util.stream.Stream;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Session;
 import io.moorage.cli.Units;
@@ -27,7 +28,7 @@ public final class TransferRun implements AutoCloseable {
     private final MoorageApi api;
     private final Progress progress;
     private final Transfers transfers;
-    private final Spool.Storage spools = new Spool.Storage();
+    private final Spool.Storage spools;
     private final List<Planned> planned = new ArrayList<>();
     private final List<String> deletedPaths = new ArrayList<>();
     private long plannedCount;
@@ -37,6 +38,11 @@ public final class TransferRun implements AutoCloseable {
         this.session = session;
         this.verb = verb;
         this.choices = choices;
+        this.spools = new Spool.Storage(Stream.concat(
+                        session.variable("TMPDIR").stream(), Stream.of(System.getProperty("java.io.tmpdir"), "/var/tmp"))
+                .map(Path::of)
+                .distinct()
+                .toList());
         this.api = session.client();
         this.progress = new Progress(session.console(), command, !session.json() && !choices.isDryRun);
         this.transfers = new Transfers(choices.jobs, this::warn);

@@ -149,7 +149,7 @@ public final class TreeSync {
             for (TreeSync tree : trees) {
                 tree.planned.make(trees.size() > 1);
             }
-            // A full temporary directory must stop the command before its first change.
+            // A plan that finds no room must stop the command before its first change.
             spools.flush();
             check.check(run, trees.stream().map(tree -> tree.planned).toList());
             singleFiles.run();

@@ -32,6 +32,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SyncPartsTest {
     private static final Instant NOW = Instant.parse("2020-01-01T00:00:00.123456789Z");
 
+    @TempDir
+    Path scratch;
+
     @ParameterizedTest
     @CsvSource(
             delimiter = ' ',
@@ -80,10 +83,24 @@ class SyncPartsTest {
         Iterator<Iterator<String>> parts = Lists.partition(names, 25_000).stream()
                 .map(part -> part.stream().sorted().iterator())
                 .iterator();
-        try (Spool.Storage storage = new Spool.Storage()) {
+        try (Spool.Storage storage = new Spool.Storage(List.of(scratch))) {
             assertThat(Lists.newArrayList(Spool.merge(storage, String.class, parts, Comparator.naturalOrder())))
                     .isEqualTo(names.stream().sorted().toList());
         }
+    }
+
+    @Test
+    void scratchFallsBackToTheNextDirectoryAndThenToLimitedMemory() throws IOException {
+        byte[] noise = new byte[1000];
+        new Random(103).nextBytes(noise);
+        Path missing = scratch.resolve("missing");
+        try (Scratch onDisk = new Scratch(List.of(missing, scratch), 0);
+                Scratch inMemory = new Scratch(List.of(missing), 1500)) {
+            assertThat(onDisk.add(noise).read()).isEqualTo(noise);
+            assertThat(inMemory.add(noise).read()).isEqualTo(noise);
+            assertThatThrownBy(() -> inMemory.add(noise)).hasMessageContainingAll(missing.toString(), "set TMPDIR");
+        }
+        assertThat(scratch).isEmptyDirectory();
     }
 
     @Test
@@ -104,7 +121,7 @@ class SyncPartsTest {
         List<TreeItem> items = IntStream.range(0, 20_200)
                 .mapToObj(i -> i % 2 == 0 ? local(i, i) : remote(i))
                 .toList();
-        try (Spool.Storage storage = new Spool.Storage()) {
+        try (Spool.Storage storage = new Spool.Storage(List.of(scratch))) {
             Spool<TreeItem> spool = new Spool<>(storage, TreeItem.class);
             for (TreeItem item : items) {
                 spool.add(item);
@@ -119,7 +136,7 @@ class SyncPartsTest {
 
     @Test
     void allPlansShareOneLimitOfMemory() throws IOException {
-        try (Spool.Storage storage = new Spool.Storage()) {
+        try (Spool.Storage storage = new Spool.Storage(List.of(scratch))) {
             List<Spool<String>> spools = Stream.generate(() -> new Spool<>(storage, String.class))
                     .limit(10_000)
                     .toList();
