@@ -153,7 +153,7 @@ final class BatchUpload {
             metadata = LocalFile.linkMetadata(item.source);
         } else {
             LocalFile before = LocalFile.of(item.source);
-            metadata = new TreeMap<>(before.metadata());
+            metadata = new TreeMap<>(owners.metadataOf(item.source, before));
             metadata.putAll(item.marks);
             if (item.kind == ItemType.FILE) {
                 try (InputStream in = Files.newInputStream(item.source)) {

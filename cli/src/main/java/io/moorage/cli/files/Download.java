@@ -1,5 +1,8 @@
 package io.moorage.cli.files;
 
+import java.util.OptionalInt;
+import java.util.Map;
+import com.google.common.collect.Maps;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.moorage.cli.ExitCode;
@@ -144,12 +147,7 @@ public final class Download {
                 try (OutputStream out = TemporaryFiles.open(part)) {
                     copy(source, out);
                 }
-                owners.restore(part, entry.ownership(), target, () -> {
-                    LocalFile.restore(part, entry.metadata(), false);
-                    if (PosixMetadata.mode(entry.metadata(), false).isEmpty()) {
-                        inheritPermissions(part, absolute, owners);
-                    }
-                });
+                owners.restore(part, entry.ownership(), target, () -> setAttributes(part, absolute, entry.metadata(), owners));
             }
             Files.move(part, absolute, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
         } finally {
@@ -158,16 +156,51 @@ public final class Download {
         progress.fileDone();
     }
 
+    private void setAttributes(Path part, Path target, Map<String, String> metadata, LocalOwners owners)
+            throws IOException {
+        // The file stays private until its ACL is settled.
+        LocalFile.restore(part, Maps.filterKeys(metadata, name -> !PosixMetadata.MODE.equals(name)), false);
+        OptionalInt stored = PosixMetadata.mode(metadata, false);
+        if (stored.isEmpty()) {
+            inheritPermissions(part, target, owners);
+        } else {
+            LocalFile.setMode(part, OptionalInt.of(keepAcl(part, target, stored.getAsInt(), owners)), 0);
+        }
+    }
+
+    /** Gives a download the ACL and the group of the file that it replaces, if that has an ACL. Returns the mode to set. */
+    private static int keepAcl(Path part, Path target, int mode, LocalOwners owners) {
+        int safeBits = -1;
+        try {
+            OptionalInt bits = Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS)
+                    ? LocalOwners.safeBits(target, mode)
+                    : OptionalInt.empty();
+            if (bits.isPresent()) {
+                safeBits = bits.getAsInt() & ~070;
+                copyGroup(target, part);
+                PosixAcls.copy(target, part);
+            }
+            return mode;
+        } catch (IOException e) {
+            owners.reportLostAcl(target, e);
+            return mode & safeBits;
+        }
+    }
+
+    private static void copyGroup(Path from, Path to) throws IOException {
+        Object group = Files.getAttribute(from, "unix:gid");
+        if (!group.equals(Files.getAttribute(to, "unix:gid"))) {
+            Files.setAttribute(to, "unix:gid", group);
+        }
+    }
+
     /** Gives a download without a stored mode the permissions of the file that it replaces, or those of a new file. */
     private void inheritPermissions(Path part, Path target, LocalOwners owners) throws IOException {
         Set<PosixFilePermission> permissions = defaultPermissions.getIfPresent(target.getParent());
         if (Files.isRegularFile(target)) {
-            PosixFileAttributes former = Files.readAttributes(target, PosixFileAttributes.class);
-            permissions = new HashSet<>(former.permissions());
+            permissions = new HashSet<>(Files.getPosixFilePermissions(target));
             try {
-                if (!Files.getAttribute(target, "unix:gid").equals(Files.getAttribute(part, "unix:gid"))) {
-                    Files.setAttribute(part, "posix:group", former.group());
-                }
+                copyGroup(target, part);
                 // With an ACL, these bits are its mask, and not the rights of the group.
                 if (!Collections.disjoint(permissions, GROUP_BITS)) {
                     PosixAcls.copy(target, part);

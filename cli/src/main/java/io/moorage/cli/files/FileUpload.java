@@ -161,7 +161,7 @@ public final class FileUpload {
     private Optional<FileInfo> send(FileBody body, LocalFile before, byte @Nullable [] digest, RemotePath target)
             throws IOException {
         Path source = body.file;
-        WriteOptions options = before.options();
+        WriteOptions options = WriteOptions.NONE.withMetadata(owners.metadataOf(source, before));
         String type = Files.probeContentType(source);
         if (type != null) {
             options = options.withContentType(type);

@@ -50,7 +50,7 @@ record ItemComparison(SyncSide source, SyncSide target, TransferRun.Choices choi
 
     private boolean hasAttributes(TreeItem from, TreeItem to) throws IOException {
         if (from.type() != ItemType.LINK
-                && ((from.mtime() != null && !hasTime(from, to)) || (from.mode() >= 0 && from.mode() != to.mode()))) {
+                && ((from.mtime() != null && !hasTime(from, to)) || (from.mode() >= 0 && source.modeOfCopy(from) != to.mode()))) {
             return false;
         }
         Mount mount = source.mountAt(from.path(), to);

@@ -47,11 +47,6 @@ record LocalFile(long size, Instant mtime, int mode) {
         return path.getFileSystem().supportedFileAttributeViews().contains("unix");
     }
 
-    /** Returns options that store the time and the permissions. */
-    WriteOptions options() {
-        return WriteOptions.NONE.withMetadata(metadata());
-    }
-
     Map<String, String> metadata() {
         Map<String, String> metadata = new TreeMap<>();
         metadata.put(PosixMetadata.MTIME, mtime.toString());
@@ -116,7 +111,7 @@ record LocalFile(long size, Instant mtime, int mode) {
         return mode.isPresent() && (mode.getAsInt() | OWNER_BITS) == (of(directory).mode | OWNER_BITS);
     }
 
-    private static void setMode(Path path, OptionalInt mode, int addedBits) throws IOException {
+    static void setMode(Path path, OptionalInt mode, int addedBits) throws IOException {
         if (mode.isPresent() && hasPermissions(path)) {
             Files.setAttribute(path, UNIX_MODE, mode.getAsInt() | addedBits);
         }

@@ -1,5 +1,7 @@
 package io.moorage.cli.files;
 
+import java.util.OptionalInt;
+import io.moorage.mount.linux.PosixAcls;
 import com.google.common.base.Utf8;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
@@ -58,6 +60,51 @@ public final class LocalOwners {
                 "the group or the ACL of the replaced file cannot be kept",
                 "set them again with chgrp and chmod",
                 file.toString());
+    }
+
+    void reportLostAcl(Path file, IOException cause) {
+        transfers.addNotCarried(
+                "ACLs",
+                "that of a replaced file cannot be read or kept",
+                "if it had one, set it again with setfacl",
+                file + " (" + Reasons.of(cause) + ")");
+    }
+
+    /** Returns the permissions to store for a path. Volumes store no ACLs, and with one, the mode alone would give others more rights. */
+    static int modeWithoutAcl(Path path, int mode) {
+        try {
+            return mode & safeBits(path, mode).orElse(-1);
+        } catch (IOException e) {
+            // The upload reports this.
+            return mode;
+        }
+    }
+
+    /** Returns the time and the permissions to store for a path, and reports its ACL. */
+    Map<String, String> metadataOf(Path path, LocalFile file) {
+        try {
+            OptionalInt bits = safeBits(path, file.mode());
+            if (bits.isPresent()) {
+                transfers.addNotCarried(
+                        "ACLs",
+                        "a volume stores none, and the stored permissions give nobody more than the ACL did",
+                        "save the ACLs with `getfacl -R`",
+                        path.toString());
+            }
+            return new LocalFile(file.size(), file.mtime(), file.mode() & bits.orElse(-1)).metadata();
+        } catch (IOException e) {
+            transfers.addNotCarried(
+                    "ACLs",
+                    "they cannot be read, so the stored permissions of a file that has one may be too open",
+                    "set TMPDIR to a writable directory that allows programs",
+                    path + " (" + Reasons.of(e) + ")");
+            return file.metadata();
+        }
+    }
+
+    /** The ACL of a private file has no effect. Skipping it saves loading the native library. */
+    static OptionalInt safeBits(Path path, int mode) throws IOException {
+        return mode < 0 || (mode & 077) == 0 ? OptionalInt.empty() : PosixAcls.safeBits(path);
     }
 
     private static Ownership findSelf() {

@@ -424,6 +424,11 @@ public final class LocalSide implements SyncSide {
     }
 
     @Override
+    public int modeOfCopy(TreeItem item) {
+        return LocalOwners.modeWithoutAcl(resolve(item.path()), item.mode());
+    }
+
+    @Override
     public byte[] sha256(TreeItem item) throws IOException {
         Path file = resolve(item.path());
         return item.type() == ItemType.LINK

@@ -1,5 +1,6 @@
 package io.moorage.cli.files;
 
+import java.util.Map;
 import com.google.common.base.Suppliers;
 import io.moorage.sdk.FilesClient;
 import io.moorage.sdk.MoorageApi;
@@ -43,6 +44,11 @@ public final class OwnershipUpload {
     /** @param isLink whether to describe a symbolic link itself */
     Optional<Ownership> read(Path source, boolean isLink) throws IOException {
         return local.read(source, isLink);
+    }
+
+    /** See {@link LocalOwners#metadataOf}. */
+    Map<String, String> metadataOf(Path source, LocalFile file) {
+        return local.metadataOf(source, file);
     }
 
     /** Whether to send ownership. A user who may not see the settings finds out by trying. */

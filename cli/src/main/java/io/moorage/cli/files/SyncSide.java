@@ -151,6 +151,11 @@ public sealed interface SyncSide permits LocalSide, VolumeSide {
     /** Whether the side stores links and owners, and changes the time of a directory with its contents. */
     boolean isFileSystem();
 
+    /** Returns the permissions that the copy of a listed item gets, or -1 if there are none. */
+    default int modeOfCopy(TreeItem item) {
+        return item.mode();
+    }
+
     /** Wraps a task that reads a listed item. If the item has vanished since the listing, it is left out, and the task does not fail. */
     Transfers.Task unlessVanished(TreeItem item, Transfers.Task task);
 

@@ -1,5 +1,6 @@
 package io.moorage.cli.files;
 
+import java.nio.file.Files;
 import java.util.stream.Stream;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Session;
@@ -38,11 +39,7 @@ public final class TransferRun implements AutoCloseable {
         this.session = session;
         this.verb = verb;
         this.choices = choices;
-        this.spools = new Spool.Storage(Stream.concat(
-                        session.variable("TMPDIR").stream(), Stream.of(System.getProperty("java.io.tmpdir"), "/var/tmp"))
-                .map(Path::of)
-                .distinct()
-                .toList());
+        this.spools = new Spool.Storage(temporaryDirectories(session));
         this.api = session.client();
         this.progress = new Progress(session.console(), command, !session.json() && !choices.isDryRun);
         this.transfers = new Transfers(choices.jobs, this::warn);
@@ -53,6 +50,22 @@ public final class TransferRun implements AutoCloseable {
                     : summary()
                             + ". Each file that was under way is complete or as it was before; the rest is unchanged";
         });
+    }
+
+    /** Also offers them to JNA, which reads ACLs, and must unpack a library for that. Its own choice may be read-only. */
+    private static List<Path> temporaryDirectories(Session session) {
+        String usual = System.getProperty("java.io.tmpdir");
+        List<Path> directories = Stream.concat(session.variable("TMPDIR").stream(), Stream.of(usual, "/var/tmp"))
+                .map(Path::of)
+                .distinct()
+                .toList();
+        if (System.getProperty("jna.tmpdir") == null && !Files.isWritable(Path.of(usual))) {
+            directories.stream()
+                    .filter(Files::isWritable)
+                    .findFirst()
+                    .ifPresent(directory -> System.setProperty("jna.tmpdir", directory.toString()));
+        }
+        return directories;
     }
 
     public Choices choices() {

@@ -71,7 +71,7 @@ final class TreeUpload {
             case OTHER -> throw new IllegalArgumentException(source + " cannot be stored");
             case DIRECTORY ->
                 () -> upload.owners()
-                        .send(path, RequestBody.NONE, LocalFile.of(source).options().withMetadata(marks), source, false);
+                        .send(path, RequestBody.NONE, WriteOptions.NONE.withMetadata(upload.owners().metadataOf(source, LocalFile.of(source))).withMetadata(marks), source, false);
         };
         batches.get().add(new BatchUpload.Item(kind, source, path, marks, side.unlessVanished(item, alone), guard), item.size());
     }

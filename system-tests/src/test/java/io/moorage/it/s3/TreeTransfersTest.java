@@ -24,6 +24,12 @@ import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.testkit.TestFiles;
 import io.moorage.testkit.TestTree;
+import io.moorage.mount.linux.PosixAcls;
+import java.util.OptionalInt;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -307,6 +313,54 @@ class TreeTransfersTest {
         assertThat(Files.getAttribute(token, "unix:mode")).isEqualTo(FileModes.REGULAR | 0600);
         assertThat(Files.getPosixFilePermissions(local.resolve("new")))
                 .isEqualTo(Files.getPosixFilePermissions(Files.createFile(local.resolve("usual"))));
+    }
+
+    /** Each ACL has the rights of the owner, a named user, the group, a named group, the mask and the others. */
+    @ParameterizedTest
+    @CsvSource({"660060, 600", "604444, 600", "664044, 640", "664464, 644", "666644, 644", "777751, 751"})
+    @EnabledOnOs(OS.LINUX)
+    void aFileWithAnAclNeverComesBackMoreOpen(String acl, String safeMode) throws Exception {
+        String volume = "tree-acl-" + acl;
+        S3Fixture.volume(volume);
+        Path source = Files.createDirectory(directory.resolve("source"));
+        Path small = Files.write(source.resolve("small"), TestFiles.content(10));
+        Files.write(source.resolve("large"), TestFiles.content(100_000));
+        Files.createDirectory(source.resolve("d"));
+        List<String> names = List.of("small", "large", "d");
+        // The first copies have the mask as the rights of the group, as earlier releases stored them.
+        for (String name : names) {
+            Files.setAttribute(source.resolve(name), "unix:mode", Integer.parseInt("" + acl.charAt(0) + acl.substring(4), 8));
+        }
+        moorage(0, "sync", source.toString(), volume + ":");
+        for (String name : names) {
+            setAcl(source.resolve(name), acl);
+        }
+        OptionalInt before = PosixAcls.safeBits(small);
+        moorage(0, "get", volume + ":small", small.toString());
+        assertThat(PosixAcls.safeBits(small)).isPresent().isEqualTo(before);
+
+        moorage(0, "sync", source.toString(), volume + ":");
+        assertThat(moorage(0, "sync", "--dry-run", source.toString(), volume + ":")).contains("found 0 changes");
+        assertThat(moorage(0, "put", small.toString(), volume + ":single")).contains("ACLs were not carried");
+        Path copy = directory.resolve("copy");
+        moorage(0, "get", "-r", volume + ":", copy.toString());
+        for (String name : List.of("small", "large", "d", "single")) {
+            assertThat(Integer.toOctalString((int) Files.getAttribute(copy.resolve(name), "unix:mode") & 0777))
+                    .as(name)
+                    .isEqualTo(safeMode);
+        }
+    }
+
+    private static void setAcl(Path file, String rights) throws Exception {
+        String script = """
+                import os, struct, sys
+                entries = zip([1, 2, 4, 8, 16, 32], map(int, sys.argv[2]))
+                acl = b"".join(struct.pack("<HHi", tag, bits, 1234 if tag in (2, 8) else -1) for tag, bits in entries)
+                os.setxattr(sys.argv[1], "system.posix_acl_access", struct.pack("<I", 2) + acl)
+                """;
+        assumeTrue(
+                new ProcessBuilder("python3", "-c", script, file.toString(), rights).start().waitFor() == 0,
+                "the file system has no ACLs");
     }
 
     @Test
