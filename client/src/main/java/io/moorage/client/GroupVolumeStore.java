@@ -356,6 +356,7 @@ record GroupVolumeStore(
 
     @Override
     public TreeChange rename(String from, String to, Precondition source, Precondition target, CallOptions call) {
+        new LostSourceGuard(this).checkRename(from, to, target, call);
         Rename.Builder rename =
                 Rename.newBuilder().setFrom(from).setTo(to).setSource(source).setTarget(target);
         return submit(Command.newBuilder().setRename(rename), call).getTree();
@@ -490,6 +491,7 @@ record GroupVolumeStore(
 
     @Override
     public EntryChange compose(ComposeOptions options, CallOptions call) {
+        new LostSourceGuard(this).checkCompose(options, call);
         Compose.Builder compose = Compose.newBuilder()
                 .setKey(options.key())
                 .setDirectory(options.directory())
@@ -534,6 +536,7 @@ record GroupVolumeStore(
     }
 
     private TreeChange copy(Copy.Builder copy, CallOptions call) {
+        new LostSourceGuard(this).checkCopy(copy, call);
         Command.Builder command = call.asOfVersion() == 0
                 ? Command.newBuilder().setCopy(copy)
                 : Command.newBuilder()

@@ -127,6 +127,24 @@ public final class UnreadableSearch {
         return new UnreadableEntries(current, kept, next, List.copyOf(silent), hasSkippedKept);
     }
 
+    /**
+     * Judges the extents of one file, and asks only groups that may lack bytes. Returns empty if all can be read. Otherwise returns the
+     * silent nodes that may have the unreadable ones, which are lost if there are none.
+     */
+    Optional<List<String>> judge(List<Extent> located) {
+        if (located.stream().anyMatch(ColdPlaces::isCold) && !cluster.hasAllBytes()) {
+            // This loads the losses of the cold stores.
+            request();
+        }
+        List<Extent> doubtful = located.stream()
+                .filter(extent -> !extent.getInline() && !extent.getHole())
+                .filter(extent -> ColdPlaces.isCold(extent)
+                        || !cluster.group(holderOf(extent).group()).map(GroupSnapshot::hasAllBytes).orElse(false))
+                .toList();
+        Predicate<Extent> isLost = findLost(Stream.of(Entry.newBuilder().addAllExtents(doubtful).build()));
+        return doubtful.stream().anyMatch(isLost) ? Optional.of(List.copyOf(silent)) : Optional.empty();
+    }
+
     /** Adds the unreadable entries of one answer, each with only its lost extents, and returns that answer. */
     private ListIncompleteResponse search(ListIncompleteRequest request, List<KeptEntry> unreadable) {
         Deque<Member> members = new ArrayDeque<>(homeMembers());

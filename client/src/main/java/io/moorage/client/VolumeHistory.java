@@ -65,11 +65,11 @@ public final class VolumeHistory {
         }
     }
 
-    private final VolumeStore store;
+    private final GroupVolumeStore store;
     private final VolumeRef volume;
     private final GroupCalls calls;
 
-    VolumeHistory(VolumeStore store, GroupCalls calls) {
+    VolumeHistory(GroupVolumeStore store, GroupCalls calls) {
         this.store = store;
         this.volume = store.volume();
         this.calls = calls;
@@ -204,6 +204,7 @@ public final class VolumeHistory {
                     "path '" + options.path + "' does not exist in that state of volume '" + volume.name()
                             + "'; choose another state, or end the path with '/' if it is a directory");
         }
+        new LostSourceGuard(store).checkRestore(options.path, options.version, call);
         RestoreState.Builder atOnce = RestoreState.newBuilder()
                 .setVersion(options.version)
                 .setPath(options.path)

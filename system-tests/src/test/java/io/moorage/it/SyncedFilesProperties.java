@@ -70,6 +70,7 @@ class SyncedFilesProperties {
                 mendsLostFiles(volume, oneOf(home + "/", "plain:team/") + "originals-" + volume + "/");
             }
             refusesWhatS3Refuses();
+            tellsAnOutageFromALoss();
         } finally {
             DiskDamage.deleteTree(home);
         }
@@ -206,7 +207,7 @@ class SyncedFilesProperties {
             // The volume has the same bytes as the source, so that only the loss tells them apart.
             admin.write(home + "/upload", content);
             admin.expect(0, "put", home + "/upload", volume + ":" + key);
-            damageAllCopies(content.substring(5000, 5064));
+            damageCopies(content.substring(5000, 5064), 3);
             if (key.equals(lost) && CommandPlaces.isLocal(source)) {
                 admin.write(key.replace("team/copy/", source), content);
             } else if (key.equals(lost)) {
@@ -243,6 +244,8 @@ class SyncedFilesProperties {
             }
         }
 
+        refusesToSpread(volume, lost);
+
         if (CommandPlaces.isLocal(source) && random.nextBoolean()) {
             member.expect(0, "put", "-r", "--skip-existing", source + ".", target);
         } else {
@@ -251,8 +254,55 @@ class SyncedFilesProperties {
         assertThat(admin.read(target)).isEqualTo(admin.read(source));
     }
 
-    private void damageAllCopies(String text) throws IOException {
-        for (int node = 0; node < 3; node++) {
+    /** The server refuses each way in which a lost file could replace a good one, and lets all other work pass. */
+    private void refusesToSpread(String volume, String lost) throws IOException {
+        String good = volume + ":team/spread/good";
+        admin.write(good, "good");
+        for (String command : List.of("cp", "mv")) {
+            assertThat(member.expect(4, command, "-f", volume + ":" + lost, good)).contains("has lost bytes");
+        }
+        assertThat(member.expect(4, "cp", volume + "@damaged:" + lost, good + "-not")).contains("has lost bytes");
+        assertThatThrownBy(() -> s3.renameObject(rename -> rename.bucket(volume).renameSource(lost).key("team/spread/good")))
+                .hasMessageContainingAll("has lost bytes", "409");
+        assertThat(admin.read(volume + ":team/spread/")).isEqualTo(Map.of("good", "good"));
+
+        member.expect(0, "mv", "-f", volume + ":" + lost, volume + ":team/aside");
+        admin.write(volume + ":" + lost, "w".repeat(100_000));
+        assertThat(admin.expect(4, "snapshot", "restore", volume + "@damaged:" + lost)).contains("has lost bytes");
+        member.expect(0, "cp", "-f", volume + ":" + lost, good);
+        member.expect(0, "mv", "-f", good, volume + ":team/aside-whole");
+        member.expect(0, "rm", volume + ":" + lost);
+        member.expect(0, "mv", volume + ":team/aside", volume + ":" + lost);
+    }
+
+    /** The only good copy of a file is on a node that is away. */
+    private void tellsAnOutageFromALoss() throws Exception {
+        byte[] noise = new byte[50_000];
+        random.nextBytes(noise);
+        String content = HexFormat.of().formatHex(noise);
+        String piece = content.substring(5000, 5064);
+        admin.write("tree:outage/away", content);
+        admin.write("tree:outage/whole", "w".repeat(100_000));
+        admin.write("tree:outage/good", "good");
+        await().atMost(Duration.ofMinutes(1))
+                .until(() -> !DiskDamage.filesWith(cluster.nodes.directory(2), piece).isEmpty());
+        cluster.nodes.stop(2);
+        damageCopies(piece, 2);
+        assertThat(admin.run(List.of("cat", "--timeout=0", "tree:outage/away")).exitCode()).isNotZero();
+        await().atMost(Duration.ofMinutes(1))
+                .until(() -> admin.api.volumes().unreadable("tree", "outage/", "").items().size() == 1);
+        assertThat(admin.expect(5, "cp", "-f", "--timeout=0", "tree:outage/away", "tree:outage/good"))
+                .contains("cannot be read while node-2")
+                .doesNotContain("lost");
+        admin.expect(0, "cp", "-f", "tree:outage/away", "tree:outage/new");
+        admin.expect(0, "mv", "-f", "tree:outage/whole", "tree:outage/good");
+        cluster.nodes.start(2);
+        admin.expect(0, "cp", "-f", "tree:outage/away", "tree:outage/good");
+        assertThat(admin.read("tree:outage/")).containsEntry("good", content);
+    }
+
+    private void damageCopies(String text, int nodes) throws IOException {
+        for (int node = 0; node < nodes; node++) {
             Path directory = cluster.nodes.directory(node);
             List<Path> files = await().atMost(Duration.ofMinutes(1))
                     .until(() -> DiskDamage.filesWith(directory, text), found -> !found.isEmpty());

@@ -8,7 +8,6 @@ import io.moorage.cli.files.PlanCheck;
 import io.moorage.cli.files.RemoteCopy;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
-import io.moorage.cli.files.SharedBytes;
 import io.moorage.cli.files.TargetChecks;
 import io.moorage.cli.files.TransferRun;
 import io.moorage.cli.files.TreeSync;
@@ -267,9 +266,6 @@ public final class ChangeCommands {
             Ends ends = resolve(api, source, target, recursive);
             boolean isAtomic = source.volume().equals(target.volume())
                     && choices.excludes().isEmpty();
-            if (force && !ends.source.isDirectory() && source.volume().equals(target.volume())) {
-                SharedBytes.checkReplacement(api, ends.source, ends.target, session::warn);
-            }
             if (isAtomic && !choices.isDryRun()) {
                 return send(ends, () -> source.files(api).copy(ends.source.key(), ends.target.key(), force));
             }

@@ -195,15 +195,6 @@ final class SyncPlan {
         if (to != null && lack == Lack.NOTHING && from.remote() != null && to.remote() != null) {
             RemoteCopy.reportMissingFields(run, source().show(from.path()), from.info(), to.info());
         }
-        if (source() instanceof VolumeSide volume && target() instanceof VolumeSide other) {
-            if (lack != Lack.NOTHING && volume.wouldShareLostBytes(from, other, to != null)) {
-                run.transfers()
-                        .addFailure(
-                                volume.show(from.path()),
-                                Failure.of(ExitCode.FAILED, SharedBytes.REFUSAL + ", or exclude it"));
-                return;
-            }
-        }
         if (lack != Lack.NOTHING) {
             if (!target().probablyHas(from)) {
                 changes++;

@@ -130,10 +130,6 @@ public final class VolumeSide implements SyncSide {
         return lost.contains(item.info().key());
     }
 
-    boolean wouldShareLostBytes(TreeItem item, VolumeSide target, boolean replaces) {
-        return top.volume().equals(target.top.volume()) && SharedBytes.areLost(api, lost, top, item.info(), replaces);
-    }
-
     @Override
     public boolean isFullName(Excludes.IdlePattern pattern, boolean isOnlyArgument) {
         return FullNames.isRemote(pattern, top, isOnlyArgument);

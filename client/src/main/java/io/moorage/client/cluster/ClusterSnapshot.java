@@ -215,6 +215,13 @@ public final class ClusterSnapshot {
                 .map(why -> describeLoss(volume.getSpec().getName(), why));
     }
 
+    /** Whether each group that a node has reported has all its bytes, and no cold store is known to have lost any. */
+    public boolean hasAllBytes() {
+        return groups().stream()
+                .allMatch(group -> group.hasAllBytes()
+                        && group.replicas().values().stream().allMatch(replica -> replica.getColdLossVolumesCount() == 0));
+    }
+
     /** Whether this is the cluster of {@code moorage serve}. */
     public boolean isOneProcess() {
         return nodes().stream().anyMatch(node -> InProcess.isAddress(node.address()));

@@ -316,6 +316,11 @@ public final class GroupSnapshot {
                 : Optional.of("group " + id + " has at most " + slots + " complete shards, and reads need " + needed);
     }
 
+    /** Whether the members that answer are known to have all extents of the group. Unlike in {@link #possibleLoss}, doubt counts. */
+    public boolean hasAllBytes() {
+        return shards().map(GroupShards::hasEnough).orElseGet(() -> count(ReplicaHealth.COMPLETE) > 0);
+    }
+
     /** Returns the members that know of extents of a volume that a cold store has lost. */
     public List<Member> membersWithColdLoss(long volume) {
         return members().stream()

@@ -126,7 +126,25 @@ public final class GroupDirectory {
 
     /** Asks all nodes now. A recent snapshot may be older than the damage that a read has just found. */
     public ClusterSnapshot presentSnapshot() {
-        return new ClusterSnapshot(admin.describe(DESCRIBE_TIMEOUT));
+        ClusterSnapshot present = new ClusterSnapshot(admin.describe(DESCRIBE_TIMEOUT));
+        if (!present.hasAllBytes() && snapshot.hasAllBytes()) {
+            // Whoever learns of a loss from this process must find its guards aware of it.
+            synchronized (refreshing) {
+                snapshot = present;
+            }
+        }
+        return present;
+    }
+
+    /**
+     * Like {@link #recentSnapshot}, and with the same queries, but never returns the snapshot of an idle hour ago: it waits for the query
+     * if the snapshot is older than 2 s. While a node is silent, a query may take long, so 10 s are allowed.
+     */
+    public ClusterSnapshot timelySnapshot() {
+        if (System.nanoTime() - refreshedNanos > (snapshot.isComplete() ? MAX_AGE_NANOS : 5 * MAX_AGE_NANOS)) {
+            refresh();
+        }
+        return recentSnapshot();
     }
 
     /**

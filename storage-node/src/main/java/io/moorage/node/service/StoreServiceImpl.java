@@ -11,6 +11,7 @@ import io.moorage.node.replica.Replica;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.HistoryReader;
 import io.moorage.node.store.LostContent;
+import io.moorage.node.store.LostInlineGuard;
 import io.moorage.node.store.StoreView;
 import io.moorage.node.store.StoreView.EntryPage;
 import io.moorage.node.store.ValuePages;
@@ -120,6 +121,18 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
     private CompletableFuture<Answer.Builder> submit(SubmitRequest request, long deadline) {
         UUID group = GrpcCalls.groupId(request.getGroupId());
         CommandValidator.check(request.getCommand());
+        if (!LostInlineGuard.concerns(request.getCommand()) || !raft.isLeader(group)) {
+            return raiseAndPropose(group, request, deadline);
+        }
+        ReadConcern local = ReadConcern.newBuilder().setConsistency(Consistency.CONSISTENCY_EVENTUAL).build();
+        return read(request.getGroupId(), local, deadline, view -> {
+                    LostInlineGuard.check(view, request.getCommand(), raft.isOnlyMember(group));
+                    return Answer.newBuilder();
+                })
+                .thenCompose(checked -> raiseAndPropose(group, request, deadline));
+    }
+
+    private CompletableFuture<Answer.Builder> raiseAndPropose(UUID group, SubmitRequest request, long deadline) {
         return raft.formatUpgrade().mustRaiseBefore(group, request.getCommand())
                 ? raft.formatUpgrade()
                         .raiseNow(group)

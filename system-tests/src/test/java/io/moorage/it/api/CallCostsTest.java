@@ -74,6 +74,11 @@ class CallCostsTest {
                     group,
                     put,
                     key -> s3.headObject(b -> b.bucket(bucket).key(key)));
+            for (String operation : List.of("copy", "move")) {
+                String query = "?overwrite=true&to=replaced&op=" + operation;
+                String files = "/storage/volumes/" + bucket + "/files/";
+                assertCost(operation, WRITE, group, put, key -> assertStatus(rest.send("POST", files + key + query, null), 200));
+            }
             assertCost(
                     "DELETE",
                     WRITE,

@@ -53,7 +53,7 @@ public final class S3Exception extends HttpError {
                 new S3Exception(S3ErrorCode.ACCESS_DENIED, "Access Denied because object protected by object lock.");
             case ERROR_CODE_QUOTA_EXCEEDED, ERROR_CODE_DISK_FULL ->
                 new S3Exception(S3ErrorCode.INSUFFICIENT_STORAGE, e.getMessage());
-            case ERROR_CODE_READ_ONLY, ERROR_CODE_MOUNTED_EXCLUSIVELY, ERROR_CODE_KEY_UNAVAILABLE ->
+            case ERROR_CODE_READ_ONLY, ERROR_CODE_MOUNTED_EXCLUSIVELY, ERROR_CODE_KEY_UNAVAILABLE, ERROR_CODE_UNSAFE ->
                 new S3Exception(S3ErrorCode.INVALID_BUCKET_STATE, e.getMessage());
             case ERROR_CODE_TOO_LARGE -> new S3Exception(S3ErrorCode.ENTITY_TOO_LARGE, e.getMessage());
             case ERROR_CODE_CONFLICT -> new S3Exception(S3ErrorCode.OPERATION_ABORTED);

@@ -1,0 +1,131 @@
+package io.moorage.client;
+
+import io.moorage.client.VersionedStore.ComposeOptions;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.CopyOrBuilder;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.Part;
+import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.v1.StatRequest;
+import io.moorage.protocol.v1.VersionSelector;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Guards the changes that give a name the extents of another file without reading them. Such a change would succeed for a lost file, and
+ * free the bytes of a good one. Each check throws UNSAFE if the source is lost, and UNAVAILABLE if its bytes may
+ * be on nodes that do not answer and the change would replace a file.
+ *
+ * <p>The guard knows the damage that reads, scrubs and checks have found, up to a few seconds ago. While all nodes answer and each group
+ * has all its bytes, it looks only at the client's snapshot of the cluster. A renamed or copied directory never replaces a file, and needs
+ * no check. The leader of the home group checks the bytes of small files, which only its state shows. Thread-safe.
+ */
+@NullMarked
+record LostSourceGuard(GroupVolumeStore store) {
+    private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
+
+    /** The role words the source in a message. */
+    private record Source(String key, VersionSelector version, String role) {
+        static Source of(String key, VersionSelector version) {
+            return new Source(key, version, "'" + key + "'");
+        }
+    }
+
+    /** Also refuses a lost file under a new name, because the caller would take that for a copy, and may then delete a good one. */
+    void checkCopy(CopyOrBuilder copy, CallOptions call) {
+        // The good ranges of a damaged file may be copied. UploadPartCopy reads its range, and a standby follows its primary.
+        if (!copy.hasRange()) {
+            check(Source.of(copy.getFrom(), copy.getSourceVersion()), copy.getTo(), true, call);
+        }
+    }
+
+    /** A lost file may be moved to a free name. */
+    void checkRename(String from, String to, Precondition target, CallOptions call) {
+        if (!target.getMustNotExist() && !from.equals(to)) {
+            check(Source.of(from, VersionedStore.newest()), to, false, call);
+        }
+    }
+
+    /** Checks the restore of a single file. Directories are restored as they were, and their undo snapshot keeps the good files. */
+    void checkRestore(String key, long version, CallOptions call) {
+        check(Source.of(key, VersionedStore.newest()), key, false, call.withAsOfVersion(version));
+    }
+
+    /** An upload may have 10,000 parts, so a node that is merely away does not start this check. */
+    void checkCompose(ComposeOptions options, CallOptions call) {
+        if (store.directory().timelySnapshot().hasAllBytes() || !exists(options.key(), call)) {
+            return;
+        }
+        for (Part part : options.parts()) {
+            Source source = new Source(
+                    options.directory() + part.getName(),
+                    VersionedStore.version(part.getVersion()),
+                    "part " + part.getName() + " of the upload");
+            check(source, options.key(), false, call);
+        }
+    }
+
+    private void check(Source source, String target, boolean guardsNewNames, CallOptions call) {
+        if (source.key.isEmpty() || source.key.endsWith("/")) {
+            return;
+        }
+        ClusterSnapshot cluster = store.directory().timelySnapshot();
+        if (cluster.isComplete() && cluster.hasAllBytes()) {
+            return;
+        }
+        Optional<List<String>> silent = findUnreadable(source, cluster, call);
+        if (silent.isEmpty()) {
+            return;
+        }
+        boolean isLost = silent.get().isEmpty();
+        if (!(isLost && guardsNewNames) && !exists(target, call)) {
+            return;
+        }
+        if (isLost) {
+            throw new MoorageException(ErrorCode.ERROR_CODE_UNSAFE, source.role + " has lost bytes, so nothing was written to '" + target
+                    + "'; store it again, or restore it from a backup. `moorage volume unreadable "
+                    + store.volume().name() + "` lists the lost files");
+        }
+        throw MoorageException.retryable(
+                ErrorCode.ERROR_CODE_UNAVAILABLE,
+                source.role + " cannot be read while " + String.join(", ", silent.get()) + " cannot be reached, so '"
+                        + target + "' was not replaced; try again when the nodes are back",
+                RETRY_AFTER);
+    }
+
+    /** Returns empty if the source can be read or does not exist. Otherwise returns the silent nodes that may have its bytes. */
+    private Optional<List<String>> findUnreadable(Source source, ClusterSnapshot cluster, CallOptions call) {
+        StatRequest.Builder request = StatRequest.newBuilder()
+                .setVolumeId(store.volume().id())
+                .setKey(source.key)
+                .setVersion(source.version)
+                .setHidden(store.showsHidden());
+        List<Extent> extents;
+        try {
+            extents = store.calls().stat(store.volume().group(), request, reading(call)).getEntry().getExtentsList();
+        } catch (MoorageException e) {
+            if (e.code() == ErrorCode.ERROR_CODE_CORRUPT) {
+                return Optional.of(List.of());
+            }
+            throw e;
+        }
+        // The second opinion keeps a node that has just returned from counting as silent.
+        return search(cluster).judge(extents).flatMap(first -> search(store.directory().presentSnapshot()).judge(extents));
+    }
+
+    private UnreadableSearch search(ClusterSnapshot cluster) {
+        return new UnreadableSearch(store.volume(), store.calls(), store.extents(), cluster, store.channels()::clusterKeys);
+    }
+
+    private boolean exists(String key, CallOptions call) {
+        return store.stat(key, reading(call).withAsOfVersion(0)).isPresent();
+    }
+
+    private static CallOptions reading(CallOptions call) {
+        return call.withIdempotencyKey(Optional.empty()).withConsistency(Consistency.CONSISTENCY_QUORUM);
+    }
+}
