@@ -37,7 +37,8 @@ record LostSourceGuard(GroupVolumeStore store) {
 
     /** Also refuses a lost file under a new name, because the caller would take that for a copy, and may then delete a good one. */
     void checkCopy(CopyOrBuilder copy, CallOptions call) {
-        // The good ranges of a damaged file may be copied. UploadPartCopy reads its range, and a standby follows its primary.
+        // The good ranges of a damaged file may be copied. UploadPartCopy reads its range, and a standby follows its
+        // primary.
         if (!copy.hasRange()) {
             check(Source.of(copy.getFrom(), copy.getSourceVersion()), copy.getTo(), true, call);
         }
@@ -86,9 +87,11 @@ record LostSourceGuard(GroupVolumeStore store) {
             return;
         }
         if (isLost) {
-            throw new MoorageException(ErrorCode.ERROR_CODE_UNSAFE, source.role + " has lost bytes, so nothing was written to '" + target
-                    + "'; store it again, or restore it from a backup. `moorage volume unreadable "
-                    + store.volume().name() + "` lists the lost files");
+            throw new MoorageException(
+                    ErrorCode.ERROR_CODE_UNSAFE,
+                    source.role + " has lost bytes, so nothing was written to '" + target
+                            + "'; store it again, or restore it from a backup. `moorage volume unreadable "
+                            + store.volume().name() + "` lists the lost files");
         }
         throw MoorageException.retryable(
                 ErrorCode.ERROR_CODE_UNAVAILABLE,
@@ -106,7 +109,10 @@ record LostSourceGuard(GroupVolumeStore store) {
                 .setHidden(store.showsHidden());
         List<Extent> extents;
         try {
-            extents = store.calls().stat(store.volume().group(), request, reading(call)).getEntry().getExtentsList();
+            extents = store.calls()
+                    .stat(store.volume().group(), request, reading(call))
+                    .getEntry()
+                    .getExtentsList();
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_CORRUPT) {
                 return Optional.of(List.of());
@@ -114,11 +120,14 @@ record LostSourceGuard(GroupVolumeStore store) {
             throw e;
         }
         // The second opinion keeps a node that has just returned from counting as silent.
-        return search(cluster).judge(extents).flatMap(first -> search(store.directory().presentSnapshot()).judge(extents));
+        return search(cluster)
+                .judge(extents)
+                .flatMap(first -> search(store.directory().presentSnapshot()).judge(extents));
     }
 
     private UnreadableSearch search(ClusterSnapshot cluster) {
-        return new UnreadableSearch(store.volume(), store.calls(), store.extents(), cluster, store.channels()::clusterKeys);
+        return new UnreadableSearch(
+                store.volume(), store.calls(), store.extents(), cluster, store.channels()::clusterKeys);
     }
 
     private boolean exists(String key, CallOptions call) {

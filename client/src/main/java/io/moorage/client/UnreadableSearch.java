@@ -139,9 +139,12 @@ public final class UnreadableSearch {
         List<Extent> doubtful = located.stream()
                 .filter(extent -> !extent.getInline() && !extent.getHole())
                 .filter(extent -> ColdPlaces.isCold(extent)
-                        || !cluster.group(holderOf(extent).group()).map(GroupSnapshot::hasAllBytes).orElse(false))
+                        || !cluster.group(holderOf(extent).group())
+                                .map(GroupSnapshot::hasAllBytes)
+                                .orElse(false))
                 .toList();
-        Predicate<Extent> isLost = findLost(Stream.of(Entry.newBuilder().addAllExtents(doubtful).build()));
+        Predicate<Extent> isLost =
+                findLost(Stream.of(Entry.newBuilder().addAllExtents(doubtful).build()));
         return doubtful.stream().anyMatch(isLost) ? Optional.of(List.copyOf(silent)) : Optional.empty();
     }
 

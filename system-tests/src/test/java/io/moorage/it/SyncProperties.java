@@ -110,7 +110,13 @@ class SyncProperties {
                 places.expect(0, with(copy, "--exclude=*.idle").toArray(String[]::new));
                 assertThat(places.read(target)).isEqualTo(places.read(source));
                 // These patterns only begin like the full names of the source.
-                places.expect(0, "sync", source, target, "--exclude=/" + home.getName(0) + "/**", "--exclude=/from" + pair + "/*");
+                places.expect(
+                        0,
+                        "sync",
+                        source,
+                        target,
+                        "--exclude=/" + home.getName(0) + "/**",
+                        "--exclude=/from" + pair + "/*");
                 emptySources(source, target);
                 nestedStores(source, target, copy);
                 if (!CommandPlaces.isLocal(target)) {

@@ -259,16 +259,20 @@ class SyncedFilesProperties {
         String good = volume + ":team/spread/good";
         admin.write(good, "good");
         for (String command : List.of("cp", "mv")) {
-            assertThat(member.expect(4, command, "-f", volume + ":" + lost, good)).contains("has lost bytes");
+            assertThat(member.expect(4, command, "-f", volume + ":" + lost, good))
+                    .contains("has lost bytes");
         }
-        assertThat(member.expect(4, "cp", volume + "@damaged:" + lost, good + "-not")).contains("has lost bytes");
-        assertThatThrownBy(() -> s3.renameObject(rename -> rename.bucket(volume).renameSource(lost).key("team/spread/good")))
+        assertThat(member.expect(4, "cp", volume + "@damaged:" + lost, good + "-not"))
+                .contains("has lost bytes");
+        assertThatThrownBy(() -> s3.renameObject(
+                        rename -> rename.bucket(volume).renameSource(lost).key("team/spread/good")))
                 .hasMessageContainingAll("has lost bytes", "409");
         assertThat(admin.read(volume + ":team/spread/")).isEqualTo(Map.of("good", "good"));
 
         member.expect(0, "mv", "-f", volume + ":" + lost, volume + ":team/aside");
         admin.write(volume + ":" + lost, "w".repeat(100_000));
-        assertThat(admin.expect(4, "snapshot", "restore", volume + "@damaged:" + lost)).contains("has lost bytes");
+        assertThat(admin.expect(4, "snapshot", "restore", volume + "@damaged:" + lost))
+                .contains("has lost bytes");
         member.expect(0, "cp", "-f", volume + ":" + lost, good);
         member.expect(0, "mv", "-f", good, volume + ":team/aside-whole");
         member.expect(0, "rm", volume + ":" + lost);
@@ -285,12 +289,19 @@ class SyncedFilesProperties {
         admin.write("tree:outage/whole", "w".repeat(100_000));
         admin.write("tree:outage/good", "good");
         await().atMost(Duration.ofMinutes(1))
-                .until(() -> !DiskDamage.filesWith(cluster.nodes.directory(2), piece).isEmpty());
+                .until(() ->
+                        !DiskDamage.filesWith(cluster.nodes.directory(2), piece).isEmpty());
         cluster.nodes.stop(2);
         damageCopies(piece, 2);
-        assertThat(admin.run(List.of("cat", "--timeout=0", "tree:outage/away")).exitCode()).isNotZero();
+        assertThat(admin.run(List.of("cat", "--timeout=0", "tree:outage/away")).exitCode())
+                .isNotZero();
         await().atMost(Duration.ofMinutes(1))
-                .until(() -> admin.api.volumes().unreadable("tree", "outage/", "").items().size() == 1);
+                .until(() -> admin.api
+                                .volumes()
+                                .unreadable("tree", "outage/", "")
+                                .items()
+                                .size()
+                        == 1);
         assertThat(admin.expect(5, "cp", "-f", "--timeout=0", "tree:outage/away", "tree:outage/good"))
                 .contains("cannot be read while node-2")
                 .doesNotContain("lost");

@@ -105,7 +105,8 @@ public final class PutCommand extends CliCommand {
                 }
             }
             List<FileInfo> entries = new ArrayList<>();
-            List<UploadSources.Placed> files = placed.stream().filter(each -> !each.target().isDirectory()).toList();
+            List<UploadSources.Placed> files =
+                    placed.stream().filter(each -> !each.target().isDirectory()).toList();
             PlanCheck check = new PlanCheck(null);
             files.forEach(check::addStored);
             TreeSync.runAll(run, trees, check, () -> {

@@ -48,7 +48,9 @@ public final class SyncCommand extends CliCommand {
             description = "afterwards, unless a file has failed, delete from the target what the source does not have")
     private boolean delete;
 
-    @Option(names = "--allow-empty-source", description = "let --delete remove the copy of a source without files, or of a disk that is not mounted")
+    @Option(
+            names = "--allow-empty-source",
+            description = "let --delete remove the copy of a source without files, or of a disk that is not mounted")
     private boolean allowEmptySource;
 
     @Option(

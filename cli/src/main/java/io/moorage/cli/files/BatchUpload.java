@@ -1,6 +1,5 @@
 package io.moorage.cli.files;
 
-import java.util.TreeMap;
 import io.moorage.cli.files.SyncSide.ItemType;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.StoreLimits;
@@ -18,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -44,7 +44,13 @@ final class BatchUpload {
      * @param alone stores the item with a request of its own, and records the result
      * @param guard throws if a symbolic link has replaced the file, or a directory above it
      */
-    record Item(ItemType kind, Path source, RemotePath target, Map<String, String> marks, Transfers.Task alone, Transfers.Task guard) {}
+    record Item(
+            ItemType kind,
+            Path source,
+            RemotePath target,
+            Map<String, String> marks,
+            Transfers.Task alone,
+            Transfers.Task guard) {}
 
     /** @param unsent ownership that the volume does not take */
     private record Encoded(Item item, FileBatch.Item json, int jsonBytes, int size, Optional<Ownership> unsent) {}

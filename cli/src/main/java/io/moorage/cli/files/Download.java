@@ -1,10 +1,8 @@
 package io.moorage.cli.files;
 
-import java.util.OptionalInt;
-import java.util.Map;
-import com.google.common.collect.Maps;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Maps;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.mount.linux.PosixAcls;
@@ -24,14 +22,15 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -92,7 +91,13 @@ public final class Download {
     private record Source(RemotePath path, RemoteFiles.Entry entry, String content) {}
 
     /** Fetches a listed file, and records the result. */
-    void fetch(RemotePath path, FileInfo listed, Path target, Transfers transfers, LocalOwners owners, boolean skipExisting)
+    void fetch(
+            RemotePath path,
+            FileInfo listed,
+            Path target,
+            Transfers transfers,
+            LocalOwners owners,
+            boolean skipExisting)
             throws IOException {
         Source source = new Source(path, RemoteFiles.Entry.of(listed), listed.content());
         RemoteFiles.Entry entry = source.entry;
@@ -147,7 +152,8 @@ public final class Download {
                 try (OutputStream out = TemporaryFiles.open(part)) {
                     copy(source, out);
                 }
-                owners.restore(part, entry.ownership(), target, () -> setAttributes(part, absolute, entry.metadata(), owners));
+                owners.restore(
+                        part, entry.ownership(), target, () -> setAttributes(part, absolute, entry.metadata(), owners));
             }
             Files.move(part, absolute, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
         } finally {

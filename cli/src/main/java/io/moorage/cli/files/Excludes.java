@@ -32,7 +32,8 @@ public final class Excludes {
      * @param matchesKey whether it matches the whole key of a listed entry
      * @param matchesFullName whether it matches the absolute name of a listed local path, or the name from the working directory
      */
-    record IdlePattern(String text, String topName, boolean hasDirectory, boolean matchesKey, boolean matchesFullName) {}
+    record IdlePattern(
+            String text, String topName, boolean hasDirectory, boolean matchesKey, boolean matchesFullName) {}
 
     private record Alternative(
             String glob,
@@ -139,7 +140,8 @@ public final class Excludes {
     List<IdlePattern> idlePatterns() {
         return patterns.stream()
                 .filter(each -> !each.hasMatched.get())
-                .map(each -> new IdlePattern(each.text, top, each.hasDirectory.get(), each.matchesKey.get(), each.matchesFullName.get()))
+                .map(each -> new IdlePattern(
+                        each.text, top, each.hasDirectory.get(), each.matchesKey.get(), each.matchesFullName.get()))
                 .toList();
     }
 

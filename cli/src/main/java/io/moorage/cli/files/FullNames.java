@@ -25,7 +25,9 @@ final class FullNames {
     record LocalTop(String absolute, String relative) {
         static LocalTop of(Path argument, Path workingDirectory) throws IOException {
             Path top = LocalSide.realPath(workingDirectory.resolve(argument));
-            return new LocalTop(top.toString().substring(1) + "/", LocalSide.realPath(workingDirectory).relativize(top) + "/");
+            return new LocalTop(
+                    top.toString().substring(1) + "/",
+                    LocalSide.realPath(workingDirectory).relativize(top) + "/");
         }
 
         String seenBy(String pattern) {
@@ -34,11 +36,13 @@ final class FullNames {
     }
 
     /** Whether a pattern is the full name of a local argument, or of something in it. */
-    static boolean isLocal(IdlePattern pattern, Path argument, Path workingDirectory, boolean isOnlyArgument) throws IOException {
+    static boolean isLocal(IdlePattern pattern, Path argument, Path workingDirectory, boolean isOnlyArgument)
+            throws IOException {
         if (!readsAsLocal(pattern, argument, workingDirectory)) {
             return false;
         }
-        List<String> ofTop = Excludes.segments(LocalTop.of(argument, workingDirectory).seenBy(pattern.text()));
+        List<String> ofTop =
+                Excludes.segments(LocalTop.of(argument, workingDirectory).seenBy(pattern.text()));
         List<String> names = Excludes.segments(Excludes.withoutAnchor(pattern.text()));
         int shared = countShared(names, ofTop);
         boolean isAbove = shared < ofTop.size();
@@ -50,12 +54,14 @@ final class FullNames {
             return true;
         }
         // A "**" reaches every tree below the shared name, so its matches prove nothing.
-        return pattern.matchesFullName() && !(isAbove && names.size() > 1 && names.get(1).contains("**"));
+        return pattern.matchesFullName()
+                && !(isAbove && names.size() > 1 && names.get(1).contains("**"));
     }
 
     private static int countShared(List<String> names, List<String> others) {
         int shared = 0;
-        while (shared < Math.min(names.size(), others.size()) && names.get(shared).equals(others.get(shared))) {
+        while (shared < Math.min(names.size(), others.size())
+                && names.get(shared).equals(others.get(shared))) {
             shared++;
         }
         return shared;
@@ -151,7 +157,8 @@ final class FullNames {
             return true;
         }
         List<String> names = Excludes.segments(Excludes.withoutAnchor(pattern.text()));
-        if (isOnlyArgument && areOnlyStars(names.subList(countShared(names, Excludes.segments(top.key())), names.size()))) {
+        if (isOnlyArgument
+                && areOnlyStars(names.subList(countShared(names, Excludes.segments(top.key())), names.size()))) {
             return false;
         }
         if (pattern.matchesKey()) {

@@ -1,7 +1,7 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.files.SyncSide.Mount;
 import io.moorage.cli.files.SyncSide.ItemType;
+import io.moorage.cli.files.SyncSide.Mount;
 import io.moorage.cli.files.SyncSide.TreeItem;
 import io.moorage.protocol.PosixMetadata;
 import io.moorage.sdk.http.ApiException;
@@ -50,7 +50,8 @@ record ItemComparison(SyncSide source, SyncSide target, TransferRun.Choices choi
 
     private boolean hasAttributes(TreeItem from, TreeItem to) throws IOException {
         if (from.type() != ItemType.LINK
-                && ((from.mtime() != null && !hasTime(from, to)) || (from.mode() >= 0 && source.modeOfCopy(from) != to.mode()))) {
+                && ((from.mtime() != null && !hasTime(from, to))
+                        || (from.mode() >= 0 && source.modeOfCopy(from) != to.mode()))) {
             return false;
         }
         Mount mount = source.mountAt(from.path(), to);

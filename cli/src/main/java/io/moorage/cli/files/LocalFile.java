@@ -2,7 +2,6 @@ package io.moorage.cli.files;
 
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.PosixMetadata;
-import io.moorage.sdk.WriteOptions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;

@@ -1,8 +1,7 @@
 package io.moorage.cli.files;
 
-import java.util.OptionalInt;
-import io.moorage.mount.linux.PosixAcls;
 import com.google.common.base.Utf8;
+import io.moorage.mount.linux.PosixAcls;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.sdk.model.FileInfo;
@@ -17,6 +16,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.NullMarked;

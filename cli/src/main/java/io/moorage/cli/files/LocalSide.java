@@ -1,16 +1,16 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.files.ItemComparison.Lack;
-import java.io.File;
 import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.Iterators;
 import com.google.common.graph.Traverser;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.files.ItemComparison.Lack;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -29,7 +29,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -71,7 +70,13 @@ public final class LocalSide implements SyncSide {
         return new LocalSide(run, directory, false, run.choices().excludes(), false, skipsExisting);
     }
 
-    private LocalSide(TransferRun run, Path directory, boolean followsLinks, Excludes excludes, boolean isOfPut, boolean skipsExisting)
+    private LocalSide(
+            TransferRun run,
+            Path directory,
+            boolean followsLinks,
+            Excludes excludes,
+            boolean isOfPut,
+            boolean skipsExisting)
             throws IOException {
         this.excludes = excludes;
         this.isOfPut = isOfPut;
@@ -170,7 +175,8 @@ public final class LocalSide implements SyncSide {
         download.write(
                 plan.changesMuch(),
                 writer -> plan.steps.forEach(step -> {
-                    owners.checkListed(step.item().info(), source.show(step.item().path()));
+                    owners.checkListed(
+                            step.item().info(), source.show(step.item().path()));
                     writer.accept(step);
                 }));
     }
@@ -445,7 +451,8 @@ public final class LocalSide implements SyncSide {
     @Override
     public void checkDeletableIn(String directory) throws IOException {
         if (mountPoints.contains(directory)
-                && !Objects.equals(Files.getAttribute(top, "unix:dev"), Files.getAttribute(resolve(directory), "unix:dev"))) {
+                && !Objects.equals(
+                        Files.getAttribute(top, "unix:dev"), Files.getAttribute(resolve(directory), "unix:dev"))) {
             throw Failure.usage("--delete would reach into another file system at " + show(directory)
                     + ", so nothing was changed; exclude that directory, and sync it separately");
         }

@@ -44,7 +44,8 @@ final class MissingDisks {
 
         boolean looksUnmounted() {
             boolean isTopOfDisk = path.isEmpty() || mount != Mount.NONE || (hasLostAndFound && isInSource);
-            return (isTopOfDisk && !hasFiles && lackedFiles > 0) || (mount == Mount.FORMER && lackedFiles > commonFiles);
+            return (isTopOfDisk && !hasFiles && lackedFiles > 0)
+                    || (mount == Mount.FORMER && lackedFiles > commonFiles);
         }
     }
 

@@ -67,7 +67,8 @@ final class MountPoints {
     boolean areInPlaceAbove(String path) {
         return hasIdentity("", identityOfTop)
                 && found.entrySet().stream()
-                        .allMatch(each -> !path.startsWith(each.getKey()) || hasIdentity(each.getKey(), each.getValue()));
+                        .allMatch(
+                                each -> !path.startsWith(each.getKey()) || hasIdentity(each.getKey(), each.getValue()));
     }
 
     private boolean hasIdentity(String directory, Map<String, Object> identity) {

@@ -1,6 +1,5 @@
 package io.moorage.cli.files;
 
-import java.util.Map;
 import com.google.common.base.Suppliers;
 import io.moorage.sdk.FilesClient;
 import io.moorage.sdk.MoorageApi;
@@ -11,6 +10,7 @@ import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.PosixOwner;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;

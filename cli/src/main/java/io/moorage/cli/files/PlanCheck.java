@@ -1,15 +1,14 @@
 package io.moorage.cli.files;
 
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import java.util.ArrayList;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.Excludes.IdlePattern;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -85,10 +84,13 @@ public final class PlanCheck {
     }
 
     private void checkCount(List<SyncPlan> plans) {
-        long deletions = removedFiles.size() + plans.stream().mapToLong(plan -> plan.surplus.size()).sum();
+        long deletions = removedFiles.size()
+                + plans.stream().mapToLong(plan -> plan.surplus.size()).sum();
         if (deletions > maxDeletions) {
             String places = Stream.concat(
-                            plans.stream().filter(plan -> plan.surplus.size() > 0).map(plan -> plan.target().show("")),
+                            plans.stream()
+                                    .filter(plan -> plan.surplus.size() > 0)
+                                    .map(plan -> plan.target().show("")),
                             removedFiles.stream().map(RemotePath::toString))
                     .collect(Collectors.joining(", "));
             throw Failure.usage("--max-delete is " + maxDeletions + ", but " + deletions
@@ -100,7 +102,9 @@ public final class PlanCheck {
     /** Such a source has nothing new to copy either. */
     private static void checkSourceHasFiles(TransferRun run, SyncPlan plan) {
         // An unreadable directory looks empty too, but its failure prevents all deletions.
-        if (!plan.deletion.isWanted() || !plan.missingDisks.isSourceEmpty() || run.transfers().hasFailed()) {
+        if (!plan.deletion.isWanted()
+                || !plan.missingDisks.isSourceEmpty()
+                || run.transfers().hasFailed()) {
             return;
         }
         String target = plan.target().show("");

@@ -65,8 +65,7 @@ public final class RemoteCopy {
         S3Fields present = fieldsOf(copy);
         Transfers transfers = run.transfers();
         if (wanted.incomplete()) {
-            transfers.addNotCarried(
-                    FIELDS, "you may not read all of them", "ask for s3:GetObjectTagging", source);
+            transfers.addNotCarried(FIELDS, "you may not read all of them", "ask for s3:GetObjectTagging", source);
         } else if (!hasTags(present, wanted)
                 || (copy.s3() == null && !wanted.headers().isEmpty())) {
             transfers.addNotCarried(

@@ -1,29 +1,22 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.files.Scratch.Block;
-import java.nio.file.Path;
 import com.google.common.collect.Iterators;
-import io.moorage.protocol.Reasons;
+import io.moorage.cli.files.Scratch.Block;
 import io.moorage.sdk.model.Wire;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.StandardOpenOption;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /** A list of records of any length: the first are in memory, and the rest in a {@link Scratch}. Add all, then read. Not thread-safe. */
 @NullMarked

@@ -1,6 +1,5 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.files.SyncSide.Use;
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
 import io.moorage.cli.ExitCode;
@@ -8,8 +7,8 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.files.ItemComparison.Lack;
 import io.moorage.cli.files.SyncSide.ItemType;
 import io.moorage.cli.files.SyncSide.TreeItem;
+import io.moorage.cli.files.SyncSide.Use;
 import io.moorage.protocol.StoreLimits;
-import java.io.File;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -113,8 +112,8 @@ final class SyncPlan {
         }
         PeekingIterator<TreeItem> sources = Iterators.peekingIterator(
                 kind == Kind.REMOVE ? Collections.<TreeItem>emptyIterator() : source().list());
-        PeekingIterator<TreeItem> targets = Iterators.peekingIterator(
-                kind != Kind.COPY ? target().list() : Collections.<TreeItem>emptyIterator());
+        PeekingIterator<TreeItem> targets =
+                Iterators.peekingIterator(kind != Kind.COPY ? target().list() : Collections.<TreeItem>emptyIterator());
         if (kind != Kind.REMOVE && !sources.hasNext() && !source().isWholeVolume()) {
             throw Failure.of(
                     ExitCode.NOT_FOUND, "there is no " + comparison.source().show(""));
@@ -287,7 +286,9 @@ final class SyncPlan {
     /** Whether writing a path would replace a part of the copy of a missing disk, or the attributes of its top. */
     boolean isWithheld(String path) {
         return missingDisks.isOne(path)
-                || clashAt(path).filter(clash -> missingDisks.touches(clash + "/")).isPresent();
+                || clashAt(path)
+                        .filter(clash -> missingDisks.touches(clash + "/"))
+                        .isPresent();
     }
 
     /** Whether a path is a clash, or lies below one. */

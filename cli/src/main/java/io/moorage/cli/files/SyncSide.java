@@ -1,13 +1,13 @@
 package io.moorage.cli.files;
 
 import io.moorage.cli.files.SyncPlan.SyncStep;
-import java.util.function.Consumer;
 import io.moorage.sdk.model.FileInfo;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Iterator;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 

@@ -1,16 +1,16 @@
 package io.moorage.cli.files;
 
-import java.nio.file.Files;
-import java.util.stream.Stream;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Session;
 import io.moorage.cli.Units;
 import io.moorage.sdk.MoorageApi;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** What the transfers of one command share: the client, the progress line, the results, and the report at the end. */

@@ -53,7 +53,11 @@ final class TreeDownload {
                 tree.place(entry).ifPresent(file -> {
                     if (step.lack() == Lack.ALL) {
                         FileInfo listed = newest.apply(item);
-                        transfers.submit(path.toString(), from.unlessVanished(item, () -> download.fetch(path, listed, file, transfers, owners, skipsExisting)));
+                        transfers.submit(
+                                path.toString(),
+                                from.unlessVanished(
+                                        item,
+                                        () -> download.fetch(path, listed, file, transfers, owners, skipsExisting)));
                     } else if (step.lack() == Lack.ATTRIBUTES) {
                         transfers.run(path.toString(), () -> restoreAttributes(file, entry, owners));
                     }

@@ -1,31 +1,17 @@
 package io.moorage.cli.files;
 
-import com.google.common.collect.Iterators;
-import com.google.common.collect.PeekingIterator;
-import io.moorage.cli.ExitCode;
 import io.moorage.cli.files.ItemComparison.Lack;
 import io.moorage.cli.files.SyncPlan.Kind;
 import io.moorage.cli.files.SyncPlan.SyncStep;
 import io.moorage.cli.files.SyncSide.TreeItem;
 import io.moorage.protocol.Reasons;
-import io.moorage.protocol.StoreLimits;
-import io.moorage.sdk.model.FileInfo;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.Collections;
-import java.util.Deque;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs sync and the recursive put, get, cp and rm: makes a {@link SyncPlan}, passes it to the {@link PlanCheck}, copies, replaces the
@@ -144,7 +130,8 @@ public final class TreeSync {
     }
 
     /** Plans and checks all trees of a command before anything is changed. Then handles the single files, and then the trees. */
-    public static void runAll(TransferRun run, List<TreeSync> trees, PlanCheck check, Transfers.Task singleFiles) throws IOException {
+    public static void runAll(TransferRun run, List<TreeSync> trees, PlanCheck check, Transfers.Task singleFiles)
+            throws IOException {
         try (Spool.Storage spools = run.spools()) {
             for (TreeSync tree : trees) {
                 tree.planned.make(trees.size() > 1);

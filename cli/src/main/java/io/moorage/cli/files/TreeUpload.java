@@ -1,6 +1,5 @@
 package io.moorage.cli.files;
 
-import java.util.Map;
 import com.google.common.base.Suppliers;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.SyncSide.ItemType;
@@ -10,6 +9,7 @@ import io.moorage.sdk.model.FileInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -71,9 +71,19 @@ final class TreeUpload {
             case OTHER -> throw new IllegalArgumentException(source + " cannot be stored");
             case DIRECTORY ->
                 () -> upload.owners()
-                        .send(path, RequestBody.NONE, WriteOptions.NONE.withMetadata(upload.owners().metadataOf(source, LocalFile.of(source))).withMetadata(marks), source, false);
+                        .send(
+                                path,
+                                RequestBody.NONE,
+                                WriteOptions.NONE
+                                        .withMetadata(upload.owners().metadataOf(source, LocalFile.of(source)))
+                                        .withMetadata(marks),
+                                source,
+                                false);
         };
-        batches.get().add(new BatchUpload.Item(kind, source, path, marks, side.unlessVanished(item, alone), guard), item.size());
+        batches.get()
+                .add(
+                        new BatchUpload.Item(kind, source, path, marks, side.unlessVanished(item, alone), guard),
+                        item.size());
     }
 
     private void store(Path file, RemotePath path, Transfers.Task guard) throws IOException {

@@ -1,20 +1,16 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.Failure;
-import java.util.function.Function;
-import java.util.function.Consumer;
-import java.util.Deque;
-import java.util.ArrayDeque;
-import io.moorage.protocol.StoreLimits;
-import io.moorage.cli.files.SyncPlan.SyncStep;
-import io.moorage.cli.files.ItemComparison.Lack;
-import com.google.common.collect.PeekingIterator;
 import com.google.common.collect.AbstractIterator;
 import com.google.common.collect.Iterators;
+import com.google.common.collect.PeekingIterator;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.UncheckedExecutionException;
+import io.moorage.cli.Failure;
+import io.moorage.cli.files.ItemComparison.Lack;
+import io.moorage.cli.files.SyncPlan.SyncStep;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.PosixMetadata;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.sdk.FilesClient;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.WriteOptions;
@@ -24,12 +20,16 @@ import io.moorage.sdk.model.FileListing;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -84,7 +84,13 @@ public final class VolumeSide implements SyncSide {
 
     private static FileUpload uploadTo(TransferRun run, RemotePath directory) {
         return new FileUpload(
-                run, null, new OwnershipUpload(run.api(), run.transfers(), directory.volume(), run.choices().carriesOwners()));
+                run,
+                null,
+                new OwnershipUpload(
+                        run.api(),
+                        run.transfers(),
+                        directory.volume(),
+                        run.choices().carriesOwners()));
     }
 
     RemotePath resolve(String path) {
@@ -188,7 +194,16 @@ public final class VolumeSide implements SyncSide {
             String path = step.item().path();
             if (step.lack() != Lack.NOTHING) {
                 FileInfo file = newest.apply(step.item());
-                run.transfers().submit(show(path), unlessVanished(step.item(), () -> copy.copy(resolve(path), file, target.resolve(path), target.replaces || file.isDirectory())));
+                run.transfers()
+                        .submit(
+                                show(path),
+                                unlessVanished(
+                                        step.item(),
+                                        () -> copy.copy(
+                                                resolve(path),
+                                                file,
+                                                target.resolve(path),
+                                                target.replaces || file.isDirectory())));
             }
         });
         run.transfers().awaitAll();
@@ -197,11 +212,14 @@ public final class VolumeSide implements SyncSide {
     @Override
     public void finishSync(SyncSide source, SyncPlan plan) throws IOException {
         if (plan.touched.size() > 0 && !run.transfers().hasFailed() && isFileSystem()) {
-            write(source, false, writer -> plan.touched.forEach(directory -> {
-                if (!plan.isWithheld(directory.path())) {
-                    writer.accept(new SyncStep(directory, Lack.ALL));
-                }
-            }));
+            write(
+                    source,
+                    false,
+                    writer -> plan.touched.forEach(directory -> {
+                        if (!plan.isWithheld(directory.path())) {
+                            writer.accept(new SyncStep(directory, Lack.ALL));
+                        }
+                    }));
         }
     }
 

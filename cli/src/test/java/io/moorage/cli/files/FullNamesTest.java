@@ -1,6 +1,5 @@
 package io.moorage.cli.files;
 
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -9,6 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -56,7 +56,8 @@ class FullNamesTest {
                 ". false app/app/*.pyc false"
             })
     void localPatternIsAFullNameOrNot(
-            String argument, boolean seesName, String glob, boolean isFullName, @TempDir Path temporary) throws IOException {
+            String argument, boolean seesName, String glob, boolean isFullName, @TempDir Path temporary)
+            throws IOException {
         Path home = temporary.toRealPath();
         for (String file : List.of("work/secrets/key", "work/a.key", "app/app/main.py", "app/local.conf")) {
             Files.createDirectories(home.resolve(file).getParent());
@@ -64,7 +65,8 @@ class FullNamesTest {
         }
         Files.createSymbolicLink(home.resolve("link"), home.resolve("app"));
         Path named = Path.of(argument.replace("HOME", home.toString()));
-        Excludes all = new Excludes(List.of(glob.replace("HOME", home.toString()).replace("ROOT", "/" + home.getName(0))));
+        Excludes all =
+                new Excludes(List.of(glob.replace("HOME", home.toString()).replace("ROOT", "/" + home.getName(0))));
         Excludes excludes = seesName ? all.within(String.valueOf(named.getFileName())) : all;
         Path top = home.resolve(named);
         FullNames.LocalTop names = FullNames.LocalTop.of(named, home);
@@ -82,8 +84,10 @@ class FullNamesTest {
     @Test
     void patternForAllOfOneArgumentIsAFullNameIfThereAreOthers(@TempDir Path temporary) throws IOException {
         Path secrets = Files.createDirectory(temporary.toRealPath().resolve("secrets"));
-        Excludes.IdlePattern pattern =
-                new Excludes(List.of(secrets + "/*")).within("secrets").idlePatterns().get(0);
+        Excludes.IdlePattern pattern = new Excludes(List.of(secrets + "/*"))
+                .within("secrets")
+                .idlePatterns()
+                .get(0);
         assertThat(FullNames.isLocal(pattern, secrets, temporary, false)).isTrue();
         assertThat(FullNames.isLocal(pattern, secrets, temporary, true)).isFalse();
     }
@@ -91,7 +95,15 @@ class FullNamesTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = ' ',
-            value = {"v:d/a v:d/a/x true", "v:d/a d/a/x true", "v:d/a d/a true", "v:d/a a/x false", "v:d d/x false", "v:d/a /d/** false", "v:d/a d/a/* false"})
+            value = {
+                "v:d/a v:d/a/x true",
+                "v:d/a d/a/x true",
+                "v:d/a d/a true",
+                "v:d/a a/x false",
+                "v:d d/x false",
+                "v:d/a /d/** false",
+                "v:d/a d/a/* false"
+            })
     void remotePatternIsAFullNameOrNot(String argument, String glob, boolean isFullName) {
         RemotePath top = RemotePath.parse(argument).directory();
         assertThat(FullNames.isRemote(

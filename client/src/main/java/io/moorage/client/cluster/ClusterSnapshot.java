@@ -219,7 +219,8 @@ public final class ClusterSnapshot {
     public boolean hasAllBytes() {
         return groups().stream()
                 .allMatch(group -> group.hasAllBytes()
-                        && group.replicas().values().stream().allMatch(replica -> replica.getColdLossVolumesCount() == 0));
+                        && group.replicas().values().stream()
+                                .allMatch(replica -> replica.getColdLossVolumesCount() == 0));
     }
 
     /** Whether this is the cluster of {@code moorage serve}. */

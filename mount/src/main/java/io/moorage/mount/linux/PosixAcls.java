@@ -1,10 +1,10 @@
 package io.moorage.mount.linux;
 
-import java.util.OptionalInt;
-import java.nio.ByteOrder;
-import java.nio.ByteBuffer;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Path;
+import java.util.OptionalInt;
 import org.jspecify.annotations.NullMarked;
 
 /** The POSIX access ACLs of local files, which Java cannot read. See acl(5). */
@@ -41,7 +41,8 @@ public final class PosixAcls {
                 byte[] acl = new byte[MAX_BYTES];
                 length = Libc.getxattr(Libc.text(file), name, acl, acl.length);
                 if (length > 0) {
-                    return OptionalInt.of(safeBits(ByteBuffer.wrap(acl, 0, (int) length).order(ByteOrder.LITTLE_ENDIAN)));
+                    return OptionalInt.of(
+                            safeBits(ByteBuffer.wrap(acl, 0, (int) length).order(ByteOrder.LITTLE_ENDIAN)));
                 }
             }
             if (length == 0 || isAbsent() || Libc.errno() == Errno.ENOENT) {

@@ -124,7 +124,9 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
         if (!LostInlineGuard.concerns(request.getCommand()) || !raft.isLeader(group)) {
             return raiseAndPropose(group, request, deadline);
         }
-        ReadConcern local = ReadConcern.newBuilder().setConsistency(Consistency.CONSISTENCY_EVENTUAL).build();
+        ReadConcern local = ReadConcern.newBuilder()
+                .setConsistency(Consistency.CONSISTENCY_EVENTUAL)
+                .build();
         return read(request.getGroupId(), local, deadline, view -> {
                     LostInlineGuard.check(view, request.getCommand(), raft.isOnlyMember(group));
                     return Answer.newBuilder();

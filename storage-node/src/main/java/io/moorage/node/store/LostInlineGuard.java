@@ -32,11 +32,17 @@ public final class LostInlineGuard {
     private static List<Share> shares(Command command) {
         return switch (command.getOperationCase()) {
             case COPY -> ofCopy(command.getCopy(), 0);
-            case COPY_AS_OF -> ofCopy(command.getCopyAsOf().getCopy(), command.getCopyAsOf().getVersion());
+            case COPY_AS_OF ->
+                ofCopy(command.getCopyAsOf().getCopy(), command.getCopyAsOf().getVersion());
             case RENAME ->
                 command.getRename().getTarget().getMustNotExist()
                         ? List.of()
-                        : List.of(new Share(command.getRename().getFrom(), NEWEST, 0, command.getRename().getTo(), false));
+                        : List.of(new Share(
+                                command.getRename().getFrom(),
+                                NEWEST,
+                                0,
+                                command.getRename().getTo(),
+                                false));
             case RESTORE_STATE -> {
                 String path = command.getRestoreState().getPath();
                 yield List.of(new Share(path, NEWEST, command.getRestoreState().getVersion(), path, false));
@@ -44,7 +50,11 @@ public final class LostInlineGuard {
             case COMPOSE ->
                 command.getCompose().getPartsList().stream()
                         .map(part -> new Share(
-                                command.getCompose().getDirectory() + part.getName(), NEWEST, 0, command.getCompose().getKey(), false))
+                                command.getCompose().getDirectory() + part.getName(),
+                                NEWEST,
+                                0,
+                                command.getCompose().getKey(),
+                                false))
                         .toList();
             default -> List.of();
         };
@@ -73,7 +83,8 @@ public final class LostInlineGuard {
         long volume = command.getVolumeId();
         Optional<Entry> source;
         try {
-            if (!share.guardsNewNames && view.stat(volume, share.target, 0, command.getHidden()).isEmpty()) {
+            if (!share.guardsNewNames
+                    && view.stat(volume, share.target, 0, command.getHidden()).isEmpty()) {
                 return false;
             }
             source = share.asOf == 0 && !share.version.equals(NEWEST)

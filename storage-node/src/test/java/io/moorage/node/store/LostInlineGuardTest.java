@@ -63,10 +63,17 @@ class LostInlineGuardTest {
         Copy.Builder copy = Copy.newBuilder().setFrom(from).setTo(to);
         return Stream.of(
                         Command.newBuilder().setCopy(copy),
-                        Command.newBuilder().setCopyAsOf(CopyAsOf.newBuilder().setCopy(copy).setVersion(snapshot)),
-                        Command.newBuilder().setRename(Rename.newBuilder().setFrom(from).setTo(to)),
-                        Command.newBuilder().setCompose(Compose.newBuilder().setKey(to).addParts(Part.newBuilder().setName(from))),
-                        Command.newBuilder().setRestoreState(RestoreState.newBuilder().setPath(from).setVersion(snapshot)))
+                        Command.newBuilder()
+                                .setCopyAsOf(CopyAsOf.newBuilder().setCopy(copy).setVersion(snapshot)),
+                        Command.newBuilder()
+                                .setRename(Rename.newBuilder().setFrom(from).setTo(to)),
+                        Command.newBuilder()
+                                .setCompose(Compose.newBuilder()
+                                        .setKey(to)
+                                        .addParts(Part.newBuilder().setName(from))),
+                        Command.newBuilder()
+                                .setRestoreState(
+                                        RestoreState.newBuilder().setPath(from).setVersion(snapshot)))
                 .map(Command.Builder::build);
     }
 

@@ -77,7 +77,12 @@ class CallCostsTest {
             for (String operation : List.of("copy", "move")) {
                 String query = "?overwrite=true&to=replaced&op=" + operation;
                 String files = "/storage/volumes/" + bucket + "/files/";
-                assertCost(operation, WRITE, group, put, key -> assertStatus(rest.send("POST", files + key + query, null), 200));
+                assertCost(
+                        operation,
+                        WRITE,
+                        group,
+                        put,
+                        key -> assertStatus(rest.send("POST", files + key + query, null), 200));
             }
             assertCost(
                     "DELETE",

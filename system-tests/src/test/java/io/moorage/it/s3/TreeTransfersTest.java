@@ -19,17 +19,12 @@ import io.moorage.client.VolumeStore;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
 import io.moorage.it.mounts.MountCalls;
+import io.moorage.mount.linux.PosixAcls;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.testkit.TestFiles;
 import io.moorage.testkit.TestTree;
-import io.moorage.mount.linux.PosixAcls;
-import java.util.OptionalInt;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -50,14 +45,19 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.Tag;
@@ -329,7 +329,8 @@ class TreeTransfersTest {
         List<String> names = List.of("small", "large", "d");
         // The first copies have the mask as the rights of the group, as earlier releases stored them.
         for (String name : names) {
-            Files.setAttribute(source.resolve(name), "unix:mode", Integer.parseInt("" + acl.charAt(0) + acl.substring(4), 8));
+            Files.setAttribute(
+                    source.resolve(name), "unix:mode", Integer.parseInt("" + acl.charAt(0) + acl.substring(4), 8));
         }
         moorage(0, "sync", source.toString(), volume + ":");
         for (String name : names) {
@@ -340,7 +341,8 @@ class TreeTransfersTest {
         assertThat(PosixAcls.safeBits(small)).isPresent().isEqualTo(before);
 
         moorage(0, "sync", source.toString(), volume + ":");
-        assertThat(moorage(0, "sync", "--dry-run", source.toString(), volume + ":")).contains("found 0 changes");
+        assertThat(moorage(0, "sync", "--dry-run", source.toString(), volume + ":"))
+                .contains("found 0 changes");
         assertThat(moorage(0, "put", small.toString(), volume + ":single")).contains("ACLs were not carried");
         Path copy = directory.resolve("copy");
         moorage(0, "get", "-r", volume + ":", copy.toString());
@@ -359,7 +361,10 @@ class TreeTransfersTest {
                 os.setxattr(sys.argv[1], "system.posix_acl_access", struct.pack("<I", 2) + acl)
                 """;
         assumeTrue(
-                new ProcessBuilder("python3", "-c", script, file.toString(), rights).start().waitFor() == 0,
+                new ProcessBuilder("python3", "-c", script, file.toString(), rights)
+                                .start()
+                                .waitFor()
+                        == 0,
                 "the file system has no ACLs");
     }
 
