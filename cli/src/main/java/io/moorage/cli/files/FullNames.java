@@ -50,7 +50,8 @@ final class FullNames {
             // With other arguments, a user may want to exclude this one.
             return !isOnlyArgument && !(shared == 1 && isAbove);
         }
-        if (shared != 1 || Files.isRegularFile(workingDirectory.resolve(argument))) {
+        boolean namesALink = isAbove && shared < names.size() && !Excludes.hasWildcard(names.get(shared));
+        if (shared != 1 || namesALink || Files.isRegularFile(workingDirectory.resolve(argument))) {
             return true;
         }
         // A "**" reaches every tree below the shared name, so its matches prove nothing.

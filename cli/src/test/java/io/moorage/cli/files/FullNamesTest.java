@@ -41,6 +41,7 @@ class FullNamesTest {
                 "work true work/absent false",
                 "work true ./work/*.tmp false",
                 "work true work/secrets/*.tmp false",
+                "work/link false work/link/key true",
                 "work false work/*.tmp false",
                 "work false work/**/key true",
                 "work false work/** false",
@@ -64,6 +65,7 @@ class FullNamesTest {
             Files.createFile(home.resolve(file));
         }
         Files.createSymbolicLink(home.resolve("link"), home.resolve("app"));
+        Files.createSymbolicLink(home.resolve("work/link"), home.resolve("work/secrets"));
         Path named = Path.of(argument.replace("HOME", home.toString()));
         Excludes all =
                 new Excludes(List.of(glob.replace("HOME", home.toString()).replace("ROOT", "/" + home.getName(0))));
