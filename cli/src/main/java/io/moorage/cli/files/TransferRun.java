@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -22,6 +24,15 @@ public final class TransferRun implements AutoCloseable {
     public record Choices(int jobs, boolean verifies, boolean carriesOwners, Excludes excludes, boolean isDryRun) {}
 
     private record Planned(String action, String path) {}
+
+    /** Without a writable directory JNA logs a stack trace, besides the failure that we report. An unreferenced logger loses its level. */
+    private static final class JnaLog {
+        private static final Logger LOGGER = Logger.getLogger("com.sun.jna");
+
+        static void mute() {
+            LOGGER.setLevel(Level.OFF);
+        }
+    }
 
     private final Session session;
     private final String verb;
@@ -63,7 +74,7 @@ public final class TransferRun implements AutoCloseable {
             directories.stream()
                     .filter(Files::isWritable)
                     .findFirst()
-                    .ifPresent(directory -> System.setProperty("jna.tmpdir", directory.toString()));
+                    .ifPresentOrElse(directory -> System.setProperty("jna.tmpdir", directory.toString()), JnaLog::mute);
         }
         return directories;
     }
