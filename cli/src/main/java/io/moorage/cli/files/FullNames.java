@@ -162,7 +162,8 @@ final class FullNames {
                 && areOnlyStars(names.subList(countShared(names, Excludes.segments(top.key())), names.size()))) {
             return false;
         }
-        if (pattern.matchesKey()) {
+        // The key that has matched may be one of the other side.
+        if (pattern.matchesKey() && !top.isVolume() && pattern.text().contains(top.key())) {
             return true;
         }
         // A single name proves nothing, because paths such as "src/src" are common.
