@@ -2,6 +2,7 @@ package io.moorage.client;
 
 import io.moorage.client.VersionedStore.ComposeOptions;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.rpc.CallFailure;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.CopyOrBuilder;
 import io.moorage.protocol.v1.ErrorCode;
@@ -21,7 +22,8 @@ import org.jspecify.annotations.NullMarked;
  * be on nodes that do not answer and the change would replace a file.
  *
  * <p>The guard knows the damage that reads, scrubs and checks have found, up to a few seconds ago. While all nodes answer and each group
- * has all its bytes, it looks only at the client's snapshot of the cluster. A renamed or copied directory never replaces a file, and needs
+ * has all its bytes, it looks only at the client's snapshot of the cluster. But no snapshot shows a missing key for SSE-S3, so a change
+ * that may replace a file costs one stat of its source. A renamed or copied directory never replaces a file, and needs
  * no check. The leader of the home group checks the bytes of small files, which only its state shows. Thread-safe.
  */
 @NullMarked
@@ -30,6 +32,10 @@ record LostSourceGuard(GroupVolumeStore store) {
 
     /** The role words the source in a message. */
     private record Source(String key, VersionSelector version, String role) {
+        boolean isDirectory() {
+            return key.isEmpty() || key.endsWith("/");
+        }
+
         static Source of(String key, VersionSelector version) {
             return new Source(key, version, "'" + key + "'");
         }
@@ -40,20 +46,28 @@ record LostSourceGuard(GroupVolumeStore store) {
         // The good ranges of a damaged file may be copied. UploadPartCopy reads its range, and a standby follows its
         // primary.
         if (!copy.hasRange()) {
-            check(Source.of(copy.getFrom(), copy.getSourceVersion()), copy.getTo(), true, call);
+            Source source = Source.of(copy.getFrom(), copy.getSourceVersion());
+            check(source, copy.getTo(), true, call);
+            if (!copy.getTarget().getMustNotExist()) {
+                checkKeys(source, copy.getTo(), call);
+            }
         }
     }
 
     /** A lost file may be moved to a free name. */
     void checkRename(String from, String to, Precondition target, CallOptions call) {
         if (!target.getMustNotExist() && !from.equals(to)) {
-            check(Source.of(from, VersionedStore.newest()), to, false, call);
+            Source source = Source.of(from, VersionedStore.newest());
+            check(source, to, false, call);
+            checkKeys(source, to, call);
         }
     }
 
     /** Checks the restore of a single file. Directories are restored as they were, and their undo snapshot keeps the good files. */
     void checkRestore(String key, long version, CallOptions call) {
-        check(Source.of(key, VersionedStore.newest()), key, false, call.withAsOfVersion(version));
+        Source source = Source.of(key, VersionedStore.newest());
+        check(source, key, false, call.withAsOfVersion(version));
+        checkKeys(source, key, call.withAsOfVersion(version));
     }
 
     /** An upload may have 10,000 parts, so a node that is merely away does not start this check. */
@@ -71,7 +85,7 @@ record LostSourceGuard(GroupVolumeStore store) {
     }
 
     private void check(Source source, String target, boolean guardsNewNames, CallOptions call) {
-        if (source.key.isEmpty() || source.key.endsWith("/")) {
+        if (source.isDirectory()) {
             return;
         }
         ClusterSnapshot cluster = store.directory().timelySnapshot();
@@ -100,19 +114,48 @@ record LostSourceGuard(GroupVolumeStore store) {
                 RETRY_AFTER);
     }
 
-    /** Returns empty if the source can be read or does not exist. Otherwise returns the silent nodes that may have its bytes. */
-    private Optional<List<String>> findUnreadable(Source source, ClusterSnapshot cluster, CallOptions call) {
+    /** Refuses to replace a file by one whose key for SSE-S3 is missing. */
+    private void checkKeys(Source source, String target, CallOptions call) {
+        if (source.isDirectory() || !store.channels().knowsClusterKeys()) {
+            return;
+        }
+        try {
+            for (Extent extent : extentsOf(source, call)) {
+                if (!extent.getForm().getKeyName().isEmpty()) {
+                    store.channels().clusterKeys().unwrap(extent);
+                }
+            }
+        } catch (MoorageException e) {
+            if (e.code() == ErrorCode.ERROR_CODE_KEY_UNAVAILABLE) {
+                if (exists(target, call)) {
+                    throw new MoorageException(
+                            ErrorCode.ERROR_CODE_UNSAFE,
+                            source.role + " cannot be read, so '" + target + "' was not replaced: " + e.getMessage());
+                }
+            } else if (CallFailure.isTransient(e.code())) {
+                throw e;
+            }
+            // The change itself reports any other fault of its source.
+        }
+    }
+
+    private List<Extent> extentsOf(Source source, CallOptions call) {
         StatRequest.Builder request = StatRequest.newBuilder()
                 .setVolumeId(store.volume().id())
                 .setKey(source.key)
                 .setVersion(source.version)
                 .setHidden(store.showsHidden());
+        return store.calls()
+                .stat(store.volume().group(), request, reading(call))
+                .getEntry()
+                .getExtentsList();
+    }
+
+    /** Returns empty if the source can be read or does not exist. Otherwise returns the silent nodes that may have its bytes. */
+    private Optional<List<String>> findUnreadable(Source source, ClusterSnapshot cluster, CallOptions call) {
         List<Extent> extents;
         try {
-            extents = store.calls()
-                    .stat(store.volume().group(), request, reading(call))
-                    .getEntry()
-                    .getExtentsList();
+            extents = extentsOf(source, call);
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_CORRUPT) {
                 return Optional.of(List.of());

@@ -40,6 +40,7 @@ public final class NodeChannels implements AutoCloseable {
     private volatile boolean hasFewCalls;
     private volatile boolean cachesOnlyColdExtents;
     private volatile Supplier<ClusterKeys> clusterKeys = () -> ClusterKeys.NONE;
+    private volatile boolean knowsClusterKeys;
     private volatile Optional<ExtentCache> extentCache = Optional.empty();
 
     /**
@@ -102,6 +103,12 @@ public final class NodeChannels implements AutoCloseable {
 
     public void setClusterKeys(Supplier<ClusterKeys> source) {
         clusterKeys = source;
+        knowsClusterKeys = true;
+    }
+
+    /** Whether this client was given the cluster's keys, so that a key that it lacks is missing. */
+    public boolean knowsClusterKeys() {
+        return knowsClusterKeys;
     }
 
     public Optional<ExtentCache> extentCache() {

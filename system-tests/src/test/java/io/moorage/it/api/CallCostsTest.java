@@ -82,6 +82,14 @@ class CallCostsTest {
                         WRITE,
                         group,
                         put,
+                        key -> assertStatus(
+                                rest.send("POST", files + key + "?op=" + operation + "&to=new-" + key, null), 200));
+                // A stat shows whether the cluster has the source's key for SSE-S3.
+                assertCost(
+                        operation + " that replaces",
+                        new Cost(2, 1),
+                        group,
+                        put,
                         key -> assertStatus(rest.send("POST", files + key + query, null), 200));
             }
             assertCost(

@@ -186,6 +186,24 @@ class ClusterKeyFormsTest {
     }
 
     @Test
+    void aFileWhoseKeyIsMissingReplacesNoGoodOne() throws Exception {
+        put("lost", "x");
+        TestFiles.put(volume, "good", new byte[] {1}, CALL);
+        try (MoorageClient server = new MoorageClient(S3Fixture.client().admin().addresses(), 1)) {
+            server.setClusterKeys(() -> ClusterKeys.NONE);
+            VolumeStore store = server.store(volume.volume());
+            assertThatThrownBy(() -> store.copy("lost", "good", ALWAYS, ALWAYS, "", null, CALL))
+                    .hasMessageContainingAll("'good' was not replaced", "SSE-S3");
+            assertThatThrownBy(() -> store.rename("lost", "good", ALWAYS, ALWAYS, CALL))
+                    .hasMessageContainingAll("'good' was not replaced", "SSE-S3");
+            store.rename("lost", "aside", ALWAYS, ALWAYS, CALL);
+        }
+        assertThat(TestFiles.get(volume, "good", CALL)).containsExactly(1);
+        volume.rename("aside", "good", ALWAYS, ALWAYS, CALL);
+        assertThat(files("GET", "good", "").body()).isEqualTo("x");
+    }
+
+    @Test
     void writersWithoutTheKeyCannotStorePlainBytes() throws Exception {
         put("a", "x");
         List<MetadataItem> attributes = volume.stat("a", CALL).orElseThrow().getAttributesList();
