@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.collect.Maps;
 import io.moorage.cli.files.RemotePath;
+import io.moorage.sdk.WriteOptions;
+import io.moorage.sdk.http.RequestBody;
 import io.moorage.testkit.DiskDamage;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
@@ -37,6 +39,7 @@ import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** Compares {@code moorage sync} with a model, for random trees in all kinds of places, also when it ends at a random byte. */
 class SyncProperties {
@@ -141,6 +144,7 @@ class SyncProperties {
             random = new Random(seed);
             places.expect(0, "volume", "create", "plain");
             places.expect(0, "volume", "create", "tree", "--mountable");
+            renameWhileListed(home + "/renamed/", "plain:renamed/");
             String source = home + "/me/";
             List<String> volumes = new ArrayList<>(List.of("plain:me/", "tree:me/"));
             LivingHome living = new LivingHome(Path.of(source), random);
@@ -164,25 +168,32 @@ class SyncProperties {
     /** The command reports a socket while it plans. That is the moment at which the programs end. */
     private void syncWhileProgramsEnd(LivingHome living, String source, String target) throws IOException {
         Path socket = Path.of(source, List.of("a", "docs/!", "project/!", "z").get(random.nextInt(4)));
+        List<String> changed = new ArrayList<>();
+        String said = syncWithSocket(socket, source, target, () -> changed.addAll(living.endPrograms()));
+        Predicate<String> isAtRest = path -> changed.stream().noneMatch(path::startsWith);
+        assertThat(Maps.filterKeys(places.read(target), isAtRest::test))
+                .as(said)
+                .isEqualTo(Maps.filterKeys(places.read(source), isAtRest::test));
+    }
+
+    /** Makes a change when the sync reports the socket. Returns what the sync has printed. */
+    private String syncWithSocket(Path socket, String source, String target, ThrowingCallable change)
+            throws IOException {
         try (ServerSocketChannel agent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             agent.bind(UnixDomainSocketAddress.of(socket));
         }
-        List<String> changed = new ArrayList<>();
         CommandPlaces.Said said = places.run(List.of("sync", "--delete", source, target), new ByteArrayOutputStream() {
             @Override
             public synchronized void write(byte[] bytes, int offset, int length) {
-                super.write(bytes, offset, length);
-                if (changed.isEmpty()) {
-                    assertThatNoException().isThrownBy(() -> changed.addAll(living.endPrograms()));
+                if (size() == 0 && length > 0) {
+                    assertThatNoException().isThrownBy(change);
                 }
+                super.write(bytes, offset, length);
             }
         });
         Files.delete(socket);
         assertThat(said.exitCode()).as(said.text()).isZero();
-        Predicate<String> isAtRest = path -> changed.stream().noneMatch(path::startsWith);
-        assertThat(Maps.filterKeys(places.read(target), isAtRest::test))
-                .as(said.text())
-                .isEqualTo(Maps.filterKeys(places.read(source), isAtRest::test));
+        return said.text();
     }
 
     /** A followed link to another file system stands for a mount, which only root could make. */
@@ -202,11 +213,42 @@ class SyncProperties {
             }
             for (String volume : List.of("plain", "tree")) {
                 unmount(disk, home + "/" + volume + "/", volume + ":copy/");
+                unmountNested(home + "/nested-" + volume + "/", volume + ":nested/");
             }
         } finally {
             DiskDamage.deleteTree(home);
             DiskDamage.deleteTree(disk);
         }
+    }
+
+    /** The outer disk returns before the inner one. */
+    private void unmountNested(String source, String target) throws IOException {
+        for (String disk : List.of("outer/", "outer/inner/")) {
+            RemotePath copy = RemotePath.parse(target + disk);
+            copy.files(places.api)
+                    .put(copy.key(), RequestBody.NONE, WriteOptions.NONE.withMetadata(Map.of("mount-point", "true")));
+            places.write(target + disk + "file", "good");
+        }
+        places.write(source + "outer/inner/stray", "");
+        places.expect(0, "sync", source, target);
+        places.expect(4, "sync", "--delete", source, target);
+        places.write(source + "outer/file", "good");
+        places.expect(4, "sync", "--delete", source + "outer/inner/", target + "outer/inner/");
+        assertThat(places.read(target)).containsKeys("outer/file", "outer/inner/file", "outer/inner/stray");
+    }
+
+    /** The warning about a socket comes after the top is listed, and before the directory is. */
+    private void renameWhileListed(String source, String target) throws IOException {
+        places.write(source + "b", "");
+        places.write(source + "old/d/file", "good");
+        places.expect(0, "sync", source, target);
+        places.write(target + "surplus", "");
+        String said = syncWithSocket(
+                Path.of(source, "a"), source, target, () -> Files.move(Path.of(source, "old"), Path.of(source, "new")));
+        assertThat(said).contains("old/ has vanished");
+        assertThat(places.read(target)).containsKey("old/d/file").doesNotContainKey("surplus");
+        places.expect(0, "sync", "--delete", source, target);
+        assertThat(places.read(target)).isEqualTo(places.read(source));
     }
 
     private void unmount(Path disk, String source, String target) throws IOException {
@@ -233,12 +275,23 @@ class SyncProperties {
             // This must not disarm the guard.
             places.run(List.of("sync", source, target));
         }
+        // Programs fill the bare directory, and one of them starts a file anew.
+        places.remove(source + "media");
+        for (String name : List.of("a", "1", "2", "3", "4", "5")) {
+            places.write(source + "media/disk/" + name, "fresh");
+        }
+        for (int night = 0; night < 2; night++) {
+            String said = places.expect(4, nightly);
+            assertThat(places.read(target + "media/disk/"))
+                    .as(said)
+                    .containsAllEntriesOf(Map.of("a", "a", "b", "b", "d/c", "d/c", "5", "fresh"));
+        }
         // The disk's files have moved into the directory for good.
         places.remove(source + "media");
         for (String name : List.of("a", "b", "d/c")) {
             places.write(source + "media/disk/" + name, name);
         }
-        places.expect(0, nightly);
+        places.expect(0, "sync", "--delete", "--allow-empty-source", source, target);
         places.remove(source + "media/disk/d");
         Files.delete(mountPoint.resolve("a"));
         places.expect(0, nightly);

@@ -152,8 +152,7 @@ public final class Download {
                 try (OutputStream out = TemporaryFiles.open(part)) {
                     copy(source, out);
                 }
-                owners.restore(
-                        part, entry.ownership(), target, () -> setAttributes(part, absolute, entry.metadata(), owners));
+                owners.restore(part, entry.ownership(), target, () -> setAttributes(part, absolute, entry, owners));
             }
             Files.move(part, absolute, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
         } finally {
@@ -162,28 +161,38 @@ public final class Download {
         progress.fileDone();
     }
 
-    private void setAttributes(Path part, Path target, Map<String, String> metadata, LocalOwners owners)
-            throws IOException {
+    private void setAttributes(Path part, Path target, RemoteFiles.Entry entry, LocalOwners owners) throws IOException {
+        Map<String, String> metadata = entry.metadata();
         // The file stays private until its ACL is settled.
         LocalFile.restore(part, Maps.filterKeys(metadata, name -> !PosixMetadata.MODE.equals(name)), false);
         OptionalInt stored = PosixMetadata.mode(metadata, false);
         if (stored.isEmpty()) {
             inheritPermissions(part, target, owners);
         } else {
-            LocalFile.setMode(part, OptionalInt.of(keepAcl(part, target, stored.getAsInt(), owners)), 0);
+            LocalFile.setMode(part, OptionalInt.of(keepAcl(part, target, stored.getAsInt(), entry, owners)), 0);
         }
     }
 
-    /** Gives a download the ACL and the group of the file that it replaces, if that has an ACL. Returns the mode to set. */
-    private static int keepAcl(Path part, Path target, int mode, LocalOwners owners) {
+    /**
+     * Gives a download the ACL of the file that it replaces, or none if that has none. The group comes with an ACL, unless the download
+     * has got its stored one. Returns the mode to set.
+     */
+    private static int keepAcl(Path part, Path target, int mode, RemoteFiles.Entry entry, LocalOwners owners) {
+        if (!Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS)) {
+            return mode;
+        }
         int safeBits = -1;
         try {
-            OptionalInt bits = Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS)
-                    ? LocalOwners.safeBits(target, mode)
-                    : OptionalInt.empty();
+            OptionalInt bits = LocalOwners.safeBits(target, mode);
             if (bits.isPresent()) {
                 safeBits = bits.getAsInt() & ~070;
-                copyGroup(target, part);
+                if (!owners.hasStoredGroup(part, entry.ownership())) {
+                    copyGroup(target, part);
+                }
+                PosixAcls.copy(target, part);
+            } else if (LocalOwners.safeBits(part, mode).isPresent()) {
+                // The temporary file has inherited the default ACL of its directory.
+                safeBits = ~070;
                 PosixAcls.copy(target, part);
             }
             return mode;

@@ -54,9 +54,7 @@ final class FullNames {
         if (shared != 1 || namesALink || Files.isRegularFile(workingDirectory.resolve(argument))) {
             return true;
         }
-        // A "**" reaches every tree below the shared name, so its matches prove nothing.
-        return pattern.matchesFullName()
-                && !(isAbove && names.size() > 1 && names.get(1).contains("**"));
+        return pattern.matchesFullName();
     }
 
     private static int countShared(List<String> names, List<String> others) {

@@ -55,7 +55,7 @@ record ItemComparison(SyncSide source, SyncSide target, TransferRun.Choices choi
             return false;
         }
         Mount mount = source.mountAt(from.path(), to);
-        if (mount == Mount.FORMER || (mount == Mount.PRESENT && !to.isCopyOfMountPoint())) {
+        if (mount == (to.isCopyOfMountPoint() ? Mount.FORMER : Mount.PRESENT)) {
             return false;
         }
         if (from.remote() != null

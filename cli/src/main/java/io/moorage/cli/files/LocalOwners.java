@@ -220,6 +220,13 @@ public final class LocalOwners {
         }
     }
 
+    /** Whether {@link #restore} has given a path the group of its entry. */
+    boolean hasStoredGroup(Path path, Optional<Ownership> stored) throws IOException {
+        return isEnabled
+                && stored.isPresent()
+                && idsOf(path).gid() == stored.get().gid();
+    }
+
     private static boolean setAttributes(Path path, Map<String, String> attributes) {
         UserDefinedFileAttributeView view =
                 Files.getFileAttributeView(path, UserDefinedFileAttributeView.class, LinkOption.NOFOLLOW_LINKS);

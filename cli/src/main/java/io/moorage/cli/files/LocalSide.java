@@ -23,11 +23,13 @@ import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +44,10 @@ public final class LocalSide implements SyncSide {
     private static final int NAMES_PER_PART = 10_000;
 
     private static final int NAMES_PER_MERGED_PART = 100_000;
+
+    /** Further paths that vanish during a listing are failures, which keep all copies too. */
+    private static final int MAX_MISSED = 100_000;
+
     private static final Comparator<TreeItem> BY_PATH = Comparator.comparing(TreeItem::path, StoreLimits.KEY_ORDER);
 
     private final TransferRun run;
@@ -55,6 +61,10 @@ public final class LocalSide implements SyncSide {
     private final DataDirectories dataDirectories;
     private final MountPoints mountPoints;
     private final FullNames.LocalTop names;
+    /** The paths that have vanished during the listing. They may have got names that the listing has passed. */
+    private final Set<String> missed = new HashSet<>();
+
+    private boolean isSource;
 
     /** The directory need not exist. It is followed if it is a link itself. */
     public LocalSide(TransferRun run, Path directory, boolean followsLinks) throws IOException {
@@ -85,7 +95,7 @@ public final class LocalSide implements SyncSide {
         this.argument = directory;
         this.top = Files.exists(directory) ? directory.toRealPath() : directory;
         this.dataDirectories = new DataDirectories(run, top);
-        this.mountPoints = new MountPoints(top);
+        this.mountPoints = new MountPoints(top, Path.of("/etc/fstab"));
         this.names = FullNames.LocalTop.of(directory, Path.of(""));
         this.followsLinks = followsLinks;
         this.owners = new LocalOwners(run.transfers(), run.choices().carriesOwners());
@@ -112,6 +122,7 @@ public final class LocalSide implements SyncSide {
 
     @Override
     public boolean admitAsSource(boolean hasOthers) throws IOException {
+        isSource = true;
         if (dataDirectories.isOne("")) {
             if (hasOthers) {
                 run.transfers().addLeftOut(show(""), "is Moorage's own directory");
@@ -144,7 +155,20 @@ public final class LocalSide implements SyncSide {
         if (mountPoints.contains(path)) {
             return Mount.PRESENT;
         }
-        return copy != null && copy.isCopyOfMountPoint() ? Mount.FORMER : Mount.NONE;
+        return (copy != null && copy.isCopyOfMountPoint()) || mountPoints.isConfigured(path)
+                ? Mount.FORMER
+                : Mount.NONE;
+    }
+
+    @Override
+    public boolean wasMissed(String path) {
+        // The type of a name that vanished before it was examined is unknown, so it may have been a directory.
+        for (int slash = path.indexOf('/'); slash >= 0 && !missed.isEmpty(); slash = path.indexOf('/', slash + 1)) {
+            if (missed.contains(path.substring(0, slash)) || missed.contains(path.substring(0, slash + 1))) {
+                return true;
+            }
+        }
+        return missed.contains(path);
     }
 
     @Override
@@ -288,7 +312,7 @@ public final class LocalSide implements SyncSide {
                 checkNoLoop(resolve(path));
                 stream = Files.newDirectoryStream(resolve(path));
             } catch (IOException e) {
-                if (hasVanished(path, e)) {
+                if (noteIfMissed(path, e)) {
                     return;
                 }
                 throw e;
@@ -322,7 +346,7 @@ public final class LocalSide implements SyncSide {
         try {
             items.add(describeListed(path));
         } catch (IOException e) {
-            if (hasVanished(path, e)) {
+            if (noteIfMissed(path, e)) {
                 return;
             }
             if (excludes.covers(path)) {
@@ -340,6 +364,20 @@ public final class LocalSide implements SyncSide {
                 run.transfers().addFailure(show(path), Failure.of(ExitCode.FAILED, reason, e));
             }
         }
+    }
+
+    /** Returns whether a failure of the listing only means that a path has vanished. */
+    private boolean noteIfMissed(String path, IOException failure) {
+        if (!hasVanished(path, failure) || missed.size() >= MAX_MISSED) {
+            return false;
+        }
+        if (isSource && !excludes.covers(path)) {
+            run.transfers().addVanished(show(path));
+            if (!isOfPut) {
+                missed.add(path);
+            }
+        }
+        return true;
     }
 
     @Override

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>It has no files, and is the top, is or was a mount point, or has a lost+found on either side. A mount point is empty if its
  *       disk was replaced, or if a container's host has not mounted the disk.
- *   <li>It is no longer a mount point, and lacks most files of its copy. Programs may have written into the bare directory.
+ *   <li>It is no longer a mount point. Programs may have written any number of files into the bare directory.
  * </ul>
  *
  * <p>Calls must come in the order of keys. Not thread-safe.
@@ -35,7 +35,6 @@ final class MissingDisks {
         boolean hasLostAndFound;
         boolean isInSource;
         boolean hasFiles;
-        long commonFiles;
         long lackedFiles;
 
         OpenDirectory(String path) {
@@ -44,8 +43,7 @@ final class MissingDisks {
 
         boolean looksUnmounted() {
             boolean isTopOfDisk = path.isEmpty() || mount != Mount.NONE || (hasLostAndFound && isInSource);
-            return (isTopOfDisk && !hasFiles && lackedFiles > 0)
-                    || (mount == Mount.FORMER && lackedFiles > commonFiles);
+            return lackedFiles > 0 && (mount == Mount.FORMER || (isTopOfDisk && !hasFiles));
         }
     }
 
@@ -66,7 +64,6 @@ final class MissingDisks {
             directory.hasLostAndFound |= path.startsWith(LOST_AND_FOUND, directory.path.length());
             directory.isInSource |= from != null;
             directory.hasFiles |= isInSource;
-            directory.commonFiles += isInSource && isInTarget ? 1 : 0;
             directory.lackedFiles += !isInSource && isInTarget ? 1 : 0;
         }
     }
@@ -118,7 +115,8 @@ final class MissingDisks {
         return contains(path) || (path.endsWith("/") && next != null && next.startsWith(path));
     }
 
-    private boolean contains(String path) {
+    /** Whether a path is a found directory, or lies in one. */
+    boolean contains(String path) {
         String before = found.floor(path);
         return before != null && path.startsWith(before);
     }

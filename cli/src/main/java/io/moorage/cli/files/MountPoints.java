@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,13 +24,42 @@ final class MountPoints {
 
     private final Path top;
     private final Supplier<Set<String>> ofKernel = Suppliers.memoize(MountPoints::readTable);
+    private final Supplier<Set<String>> configured;
     /** The device and the inode of each mount point, by its path in the tree. */
     private final Map<String, Map<String, Object>> found = new ConcurrentHashMap<>();
 
     private volatile Map<String, Object> identityOfTop = Map.of();
 
-    MountPoints(Path top) {
+    MountPoints(Path top, Path fstab) {
         this.top = top;
+        this.configured =
+                Suppliers.memoize(() -> readFstab(fstab, top.toString().replaceFirst("/*$", "/")));
+    }
+
+    /** Returns the paths in the tree at which disks belong. See fstab(5). */
+    private static Set<String> readFstab(Path fstab, String top) {
+        try {
+            return new String(Files.readAllBytes(fstab), StandardCharsets.UTF_8)
+                    .lines()
+                    .map(line -> Splitter.onPattern("\\s+").omitEmptyStrings().splitToList(line))
+                    .filter(fields -> fields.size() > 1 && !fields.get(0).startsWith("#"))
+                    .map(MountPoints::directoryOf)
+                    .filter(directory -> directory.startsWith(top))
+                    .map(directory -> directory.substring(top.length()))
+                    .collect(Collectors.toSet());
+        } catch (IOException e) {
+            // Many containers have no such file.
+            return Set.of();
+        }
+    }
+
+    private static String directoryOf(List<String> fields) {
+        return fields.get(1).replace("\\040", " ").replaceFirst("/*$", "/");
+    }
+
+    /** Whether the machine's configuration names a directory as a mount point, which it need not be now. */
+    boolean isConfigured(String directory) {
+        return configured.get().contains(directory);
     }
 
     /** Only this table shows a bind mount inside one file system. See proc_pid_mountinfo(5). */

@@ -34,8 +34,8 @@ final class SyncPlan {
     /** The bytes of small files that fill a page of a listing with contents. */
     private static final int PAGE_BYTES = RemoteFiles.PAGE_WITH_CONTENTS * 4096;
 
-    /** An item of the source, and what the target lacks of it. */
-    record SyncStep(TreeItem item, Lack lack) {}
+    /** An item of the source, and what the target lacks of it. A step replaces if the listing of the target has its path. */
+    record SyncStep(TreeItem item, Lack lack, boolean replaces) {}
 
     /** COPY is a put or a get, and does not list the target. REMOVE has no source. */
     enum Kind {
@@ -114,7 +114,8 @@ final class SyncPlan {
                 kind == Kind.REMOVE ? Collections.<TreeItem>emptyIterator() : source().list());
         PeekingIterator<TreeItem> targets =
                 Iterators.peekingIterator(kind != Kind.COPY ? target().list() : Collections.<TreeItem>emptyIterator());
-        if (kind != Kind.REMOVE && !sources.hasNext() && !source().isWholeVolume()) {
+        boolean hasSources = sources.hasNext();
+        if (kind != Kind.REMOVE && !hasSources && !source().isWholeVolume()) {
             throw Failure.of(
                     ExitCode.NOT_FOUND, "there is no " + comparison.source().show(""));
         }
@@ -124,6 +125,10 @@ final class SyncPlan {
                     : !sources.hasNext() ? 1 : StoreLimits.KEY_ORDER.compare(nextPath(sources), nextPath(targets));
             String path = nextPath(order <= 0 ? sources : targets);
             visit(path, order <= 0 ? sources.next() : null, order >= 0 ? targets.next() : null);
+        }
+        // A source that vanishes between two pages of its listing seems to end there.
+        if (hasSources && surplus.size() > 0) {
+            source().checkStillExists();
         }
         missingDisks.finish();
         if (!missingDisks.directories().isEmpty()) {
@@ -146,6 +151,9 @@ final class SyncPlan {
         loneFiles.removeIf(file -> !path.startsWith(file.path));
         untouched.removeIf(directory -> !path.startsWith(directory.path()));
         if (kind != Kind.REMOVE && path.isEmpty() && (from == null || target().isWholeVolume())) {
+            if (from != null) {
+                watchDisks(path, from, to);
+            }
             return;
         }
         if (!excludes.isEmpty()) {
@@ -168,6 +176,10 @@ final class SyncPlan {
             visitSource(from, to);
         } else if (to != null) {
             watchDisks(path, null, to);
+            if (source().wasMissed(path)) {
+                surplus.keep(path);
+                return;
+            }
             addLone(to, Found.IN_TARGET, Found.IN_SOURCE);
             if (deletes) {
                 surplus.add(to);
@@ -207,7 +219,7 @@ final class SyncPlan {
             run.transfers().addSkipped();
         }
         if (lack != Lack.NOTHING || target().isUpdatedInPlace()) {
-            steps.add(new SyncStep(from, lack));
+            steps.add(new SyncStep(from, lack, to != null));
         }
     }
 
@@ -270,9 +282,20 @@ final class SyncPlan {
         return writer -> steps.forEach(step -> {
             String path = step.item().path();
             if (!isWithheld(path)) {
-                writer.accept(isSelected.test(path) ? step : new SyncStep(step.item(), Lack.NOTHING));
+                boolean writes = isSelected.test(path) && !isSpared(step);
+                writer.accept(writes ? step : new SyncStep(step.item(), Lack.NOTHING, step.replaces()));
             }
         });
+    }
+
+    /**
+     * Whether a step would replace a part of the copy of a missing disk. A directory may have the mark of another disk. Files are spared
+     * only with --delete, because only then does the command report the disk.
+     */
+    private boolean isSpared(SyncStep step) {
+        return step.replaces()
+                && (deletes || !step.item().hasContent())
+                && missingDisks.contains(step.item().path());
     }
 
     /** Whether a listing with all small contents costs less than one request for each changed file. */
@@ -283,7 +306,7 @@ final class SyncPlan {
                 : smallChanges > 1 + Math.max(paths / RemoteFiles.PAGE_WITH_CONTENTS, smallBytes / PAGE_BYTES);
     }
 
-    /** Whether writing a path would replace a part of the copy of a missing disk, or the attributes of its top. */
+    /** Whether a path is the top of a missing disk, or belongs to a clash that would delete a part of its copy. */
     boolean isWithheld(String path) {
         return missingDisks.isOne(path)
                 || clashAt(path)

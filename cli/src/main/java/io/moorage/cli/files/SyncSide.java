@@ -67,7 +67,7 @@ public sealed interface SyncSide permits LocalSide, VolumeSide {
         WRITE_AND_DELETE
     }
 
-    /** Whether a directory of a source is a mount point, or was one when its copy was written. */
+    /** Whether a directory of a source is a mount point, or is none although the mark of its copy or /etc/fstab says so. */
     enum Mount {
         NONE,
         PRESENT,
@@ -104,6 +104,14 @@ public sealed interface SyncSide permits LocalSide, VolumeSide {
     default Mount mountAt(String path, @Nullable TreeItem copy) {
         return Mount.NONE;
     }
+
+    /** Whether the listing of this source lacks a path because it, or a directory above it, has vanished meanwhile. */
+    default boolean wasMissed(String path) {
+        return false;
+    }
+
+    /** Throws if this source has vanished as a whole. A local listing notices that by itself. */
+    default void checkStillExists() {}
 
     /** Throws if --delete must not enter a listed directory. */
     default void checkDeletableIn(String directory) throws IOException {}

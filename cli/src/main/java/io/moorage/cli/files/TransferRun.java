@@ -63,20 +63,26 @@ public final class TransferRun implements AutoCloseable {
         });
     }
 
-    /** Also offers them to JNA, which reads ACLs, and must unpack a library for that. Its own choice may be read-only. */
+    /** Also offers them to JNA, which reads ACLs, and must unpack a library for that. Its own choice may be unfit. */
     private static List<Path> temporaryDirectories(Session session) {
         String usual = System.getProperty("java.io.tmpdir");
         List<Path> directories = Stream.concat(session.variable("TMPDIR").stream(), Stream.of(usual, "/var/tmp"))
                 .map(Path::of)
                 .distinct()
                 .toList();
-        if (System.getProperty("jna.tmpdir") == null && !Files.isWritable(Path.of(usual))) {
+        if (System.getProperty("jna.tmpdir") == null && overridesJna(directories, Path.of(usual))) {
             directories.stream()
                     .filter(Files::isWritable)
                     .findFirst()
                     .ifPresentOrElse(directory -> System.setProperty("jna.tmpdir", directory.toString()), JnaLog::mute);
         }
         return directories;
+    }
+
+    /** JNA ignores TMPDIR, which is the user's remedy for a usual directory that allows no programs. */
+    static boolean overridesJna(List<Path> directories, Path usual) {
+        Path first = directories.get(0);
+        return !Files.isWritable(usual) || (!first.equals(usual) && Files.isWritable(first));
     }
 
     public Choices choices() {

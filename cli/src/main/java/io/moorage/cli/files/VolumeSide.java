@@ -5,6 +5,7 @@ import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.UncheckedExecutionException;
+import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.files.ItemComparison.Lack;
 import io.moorage.cli.files.SyncPlan.SyncStep;
@@ -216,8 +217,8 @@ public final class VolumeSide implements SyncSide {
                     source,
                     false,
                     writer -> plan.touched.forEach(directory -> {
-                        if (!plan.isWithheld(directory.path())) {
-                            writer.accept(new SyncStep(directory, Lack.ALL));
+                        if (!plan.isWithheld(directory.path()) && !plan.missingDisks.contains(directory.path())) {
+                            writer.accept(new SyncStep(directory, Lack.ALL, true));
                         }
                     }));
         }
@@ -319,10 +320,21 @@ public final class VolumeSide implements SyncSide {
                 if (!isPresentState || files.find(item.info().key()).isPresent()) {
                     throw e;
                 }
+                checkStillExists();
                 run.transfers().addVanished(show(item.path()));
                 run.progress().expect(-item.size());
             }
         };
+    }
+
+    @Override
+    public void checkStillExists() {
+        FileListing first = files.page(new FilesClient.Query(top.key(), true, false, "", 1));
+        if (first.items().isEmpty() && !first.truncated()) {
+            throw Failure.of(
+                    ExitCode.FAILED,
+                    "all of " + show("") + " has vanished during the run; check whether it was moved or removed");
+        }
     }
 
     /** Reads the file if the volume has no digest of it, as after a write by S3 or a mount. */

@@ -104,6 +104,34 @@ class SyncPartsTest {
     }
 
     @Test
+    void nativeLibraryGoesToAWritableTmpdir(@TempDir Path usual) {
+        Path missing = scratch.resolve("missing");
+        assertThat(TransferRun.overridesJna(List.of(scratch, usual), usual)).isTrue();
+        assertThat(TransferRun.overridesJna(List.of(missing, scratch), missing)).isTrue();
+        assertThat(TransferRun.overridesJna(List.of(missing, usual), usual)).isFalse();
+        assertThat(TransferRun.overridesJna(List.of(usual, scratch), usual)).isFalse();
+    }
+
+    @Test
+    void fstabNamesTheDisksOfATree() throws IOException {
+        Path fstab = Files.writeString(scratch.resolve("fstab"), """
+                # /mnt/disk/old ext4
+                UUID=1\t/mnt/disk\text4 nofail 0 2
+                  /dev/b  /mnt/disk/my\\040photos/ ext4
+                /dev/c /mnt/disk2 ext4
+                /dev/d none swap
+
+                """);
+        MountPoints disk = new MountPoints(Path.of("/mnt/disk"), fstab);
+        assertThat(Stream.of("", "my photos/", "my photos", "old/", "2/").filter(disk::isConfigured))
+                .containsExactly("", "my photos/");
+        assertThat(new MountPoints(Path.of("/"), fstab).isConfigured("mnt/disk2/"))
+                .isTrue();
+        assertThat(new MountPoints(Path.of("/mnt/disk"), scratch.resolve("missing")).isConfigured(""))
+                .isFalse();
+    }
+
+    @Test
     void pairIsKnownUntilEitherSideIsWritten(@TempDir Path cache) throws IOException {
         EqualPairs first = new EqualPairs(Optional.of(cache), "sync", NOW);
         first.add(local(1, 10), remote(1));

@@ -290,6 +290,54 @@ class TreeTransfersTest {
     }
 
     @Test
+    void aSourceThatVanishesFromAVolumeDeletesNothing() throws Exception {
+        VolumeStore volume = S3Fixture.volume("tree-moved");
+        Path former = Files.createFile(
+                Files.createDirectory(directory.resolve("copy")).resolve("former-name"));
+        // The source vanishes before its file is read, or at the end of its listing.
+        for (String moment : List.of("GET [^?]*/d/file.*", "GET .*limit=1(&.*)?")) {
+            TestFiles.put(volume, "d/file", TestFiles.content(100_000), CallOptions.DEFAULT);
+            try (Proxy proxy = new Proxy(false)) {
+                AtomicBoolean isListed = new AtomicBoolean();
+                AtomicBoolean isGone = new AtomicBoolean();
+                proxy.hook = request -> {
+                    if (request.contains("limit=1000")) {
+                        isListed.set(true);
+                    } else if (isListed.get() && request.matches(moment) && !isGone.getAndSet(true)) {
+                        volume.delete("d/file", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
+                    }
+                };
+                assertThat(moorage(1, "sync", "--delete", "tree-moved:d", directory + "/copy"))
+                        .contains("all of tree-moved:d/ has vanished");
+            }
+            assertThat(former).exists();
+        }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aReplacedFileGainsNoAclAndGetsItsStoredGroup() throws Exception {
+        S3Fixture.volume("tree-default-acl");
+        moorage(0, "volume", "set", "tree-default-acl", "--mountable");
+        Path file = Files.writeString(
+                Files.createDirectory(directory.resolve("shared")).resolve("file"), "a");
+        Files.setAttribute(file, "unix:mode", 0640);
+        moorage(0, "put", "-r", directory + "/shared/.", "tree-default-acl:");
+        setAcl(file.getParent(), "default", "777770");
+        moorage(0, "get", "-r", "tree-default-acl:", directory + "/shared");
+        assertThat(PosixAcls.safeBits(file)).isEmpty();
+        assertThat(Files.getAttribute(file, "unix:mode")).isEqualTo(FileModes.REGULAR | 0640);
+
+        assumeTrue(Files.getAttribute(file, "unix:uid").equals(0), "only root may choose any group");
+        Object group = Files.getAttribute(file, "unix:gid");
+        Files.setAttribute(file, "unix:gid", 4321);
+        setAcl(file, "access", "664040");
+        moorage(0, "get", "-r", "tree-default-acl:", directory + "/shared");
+        assertThat(PosixAcls.safeBits(file)).isPresent();
+        assertThat(Files.getAttribute(file, "unix:gid")).isEqualTo(group);
+    }
+
+    @Test
     void downloadsWithoutAModeExposeNothing() throws Exception {
         S3Fixture.volume("tree-private");
         try (S3Client s3 = S3Clients.of(TestUsers.ADMIN, S3Fixture.endpoint()).build()) {
@@ -334,7 +382,7 @@ class TreeTransfersTest {
         }
         moorage(0, "sync", source.toString(), volume + ":");
         for (String name : names) {
-            setAcl(source.resolve(name), acl);
+            setAcl(source.resolve(name), "access", acl);
         }
         OptionalInt before = PosixAcls.safeBits(small);
         moorage(0, "get", volume + ":small", small.toString());
@@ -353,15 +401,15 @@ class TreeTransfersTest {
         }
     }
 
-    private static void setAcl(Path file, String rights) throws Exception {
+    private static void setAcl(Path file, String kind, String rights) throws Exception {
         String script = """
                 import os, struct, sys
                 entries = zip([1, 2, 4, 8, 16, 32], map(int, sys.argv[2]))
                 acl = b"".join(struct.pack("<HHi", tag, bits, 1234 if tag in (2, 8) else -1) for tag, bits in entries)
-                os.setxattr(sys.argv[1], "system.posix_acl_access", struct.pack("<I", 2) + acl)
+                os.setxattr(sys.argv[1], "system.posix_acl_" + sys.argv[3], struct.pack("<I", 2) + acl)
                 """;
         assumeTrue(
-                new ProcessBuilder("python3", "-c", script, file.toString(), rights)
+                new ProcessBuilder("python3", "-c", script, file.toString(), rights, kind)
                                 .start()
                                 .waitFor()
                         == 0,
