@@ -1,19 +1,28 @@
 package io.moorage.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.collect.Maps;
 import io.moorage.cli.files.RemotePath;
+import io.moorage.sdk.WriteOptions;
+import io.moorage.sdk.http.RequestBody;
 import io.moorage.testkit.DiskDamage;
+import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -30,6 +39,7 @@ import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** Compares {@code moorage sync} with a model, for random trees in all kinds of places, also when it ends at a random byte. */
 class SyncProperties {
@@ -102,6 +112,14 @@ class SyncProperties {
                 refuses(2, source, fresh, List.of("sync", "--delete", fresh, source));
                 places.expect(0, with(copy, "--exclude=*.idle").toArray(String[]::new));
                 assertThat(places.read(target)).isEqualTo(places.read(source));
+                // These patterns only begin like the full names of the source.
+                places.expect(
+                        0,
+                        "sync",
+                        source,
+                        target,
+                        "--exclude=/" + home.getName(0) + "/**",
+                        "--exclude=/from" + pair + "/*");
                 emptySources(source, target);
                 nestedStores(source, target, copy);
                 if (!CommandPlaces.isLocal(target)) {
@@ -117,6 +135,169 @@ class SyncProperties {
         }
     }
 
+    @Property(tries = 1, seed = "103", shrinking = ShrinkingMode.OFF)
+    void eachNightCopiesALivingHome(@ForAll long seed) throws Exception {
+        Path home = Files.createTempDirectory("nights");
+        try (RestCluster cluster = new RestCluster(home, RestCluster.LIMITS);
+                CommandPlaces opened = new CommandPlaces(home, cluster.url())) {
+            places = opened;
+            random = new Random(seed);
+            places.expect(0, "volume", "create", "plain");
+            places.expect(0, "volume", "create", "tree", "--mountable");
+            renameWhileListed(home + "/renamed/", "plain:renamed/");
+            String source = home + "/me/";
+            List<String> volumes = new ArrayList<>(List.of("plain:me/", "tree:me/"));
+            LivingHome living = new LivingHome(Path.of(source), random);
+            for (int night = 0; night < 30; night++) {
+                Collections.shuffle(volumes, random);
+                living.work();
+                syncWhileProgramsEnd(living, source, volumes.get(0));
+                // A second job passes the copy on.
+                String mirror = random.nextBoolean() ? volumes.get(1) : home + "/mirror/";
+                String said = places.expect(0, "sync", "--delete", source, volumes.get(0))
+                        + places.expect(0, "sync", "--delete", volumes.get(0), mirror);
+                assertThat(List.of(places.read(volumes.get(0)), places.read(mirror)))
+                        .as("night %d: %s", night, said)
+                        .containsOnly(places.read(source));
+            }
+        } finally {
+            DiskDamage.deleteTree(home);
+        }
+    }
+
+    /** The command reports a socket while it plans. That is the moment at which the programs end. */
+    private void syncWhileProgramsEnd(LivingHome living, String source, String target) throws IOException {
+        Path socket = Path.of(source, List.of("a", "docs/!", "project/!", "z").get(random.nextInt(4)));
+        List<String> changed = new ArrayList<>();
+        String said = syncWithSocket(socket, source, target, () -> changed.addAll(living.endPrograms()));
+        Predicate<String> isAtRest = path -> changed.stream().noneMatch(path::startsWith);
+        assertThat(Maps.filterKeys(places.read(target), isAtRest::test))
+                .as(said)
+                .isEqualTo(Maps.filterKeys(places.read(source), isAtRest::test));
+    }
+
+    /** Makes a change when the sync reports the socket. Returns what the sync has printed. */
+    private String syncWithSocket(Path socket, String source, String target, ThrowingCallable change)
+            throws IOException {
+        try (ServerSocketChannel agent = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
+            agent.bind(UnixDomainSocketAddress.of(socket));
+        }
+        CommandPlaces.Said said = places.run(List.of("sync", "--delete", source, target), new ByteArrayOutputStream() {
+            @Override
+            public synchronized void write(byte[] bytes, int offset, int length) {
+                if (size() == 0 && length > 0) {
+                    assertThatNoException().isThrownBy(change);
+                }
+                super.write(bytes, offset, length);
+            }
+        });
+        Files.delete(socket);
+        assertThat(said.exitCode()).as(said.text()).isZero();
+        return said.text();
+    }
+
+    /** A followed link to another file system stands for a mount, which only root could make. */
+    @Property(tries = 1, seed = "103", shrinking = ShrinkingMode.OFF)
+    void unmountedDiskKeepsItsCopyAndStopsNothingElse(@ForAll long seed) throws Exception {
+        assumeTrue(Files.isWritable(Path.of("/dev/shm")));
+        Path home = Files.createTempDirectory("disks");
+        Path disk = Files.createTempDirectory(Path.of("/dev/shm"), "disk");
+        try (RestCluster cluster = new RestCluster(home, RestCluster.LIMITS);
+                CommandPlaces opened = new CommandPlaces(home, cluster.url())) {
+            places = opened;
+            random = new Random(seed);
+            places.expect(0, "volume", "create", "plain");
+            places.expect(0, "volume", "create", "tree", "--mountable");
+            for (String name : List.of("a", "b", "d/c")) {
+                places.write(disk + "/" + name, name);
+            }
+            for (String volume : List.of("plain", "tree")) {
+                unmount(disk, home + "/" + volume + "/", volume + ":copy/");
+                unmountNested(home + "/nested-" + volume + "/", volume + ":nested/");
+            }
+        } finally {
+            DiskDamage.deleteTree(home);
+            DiskDamage.deleteTree(disk);
+        }
+    }
+
+    /** The outer disk returns before the inner one. */
+    private void unmountNested(String source, String target) throws IOException {
+        for (String disk : List.of("outer/", "outer/inner/")) {
+            RemotePath copy = RemotePath.parse(target + disk);
+            copy.files(places.api)
+                    .put(copy.key(), RequestBody.NONE, WriteOptions.NONE.withMetadata(Map.of("mount-point", "true")));
+            places.write(target + disk + "file", "good");
+        }
+        places.write(source + "outer/inner/stray", "");
+        places.expect(0, "sync", source, target);
+        places.expect(4, "sync", "--delete", source, target);
+        places.write(source + "outer/file", "good");
+        places.expect(4, "sync", "--delete", source + "outer/inner/", target + "outer/inner/");
+        assertThat(places.read(target)).containsKeys("outer/file", "outer/inner/file", "outer/inner/stray");
+    }
+
+    /** The warning about a socket comes after the top is listed, and before the directory is. */
+    private void renameWhileListed(String source, String target) throws IOException {
+        places.write(source + "b", "");
+        places.write(source + "old/d/file", "good");
+        places.expect(0, "sync", source, target);
+        places.write(target + "surplus", "");
+        String said = syncWithSocket(
+                Path.of(source, "a"), source, target, () -> Files.move(Path.of(source, "old"), Path.of(source, "new")));
+        assertThat(said).contains("old/ has vanished");
+        assertThat(places.read(target)).containsKey("old/d/file").doesNotContainKey("surplus");
+        places.expect(0, "sync", "--delete", source, target);
+        assertThat(places.read(target)).isEqualTo(places.read(source));
+    }
+
+    private void unmount(Path disk, String source, String target) throws IOException {
+        String[] nightly = {"sync", "--delete", "--follow-links", "--max-delete=3", source, target};
+        places.write(source + "media/", "");
+        places.write(source + "day0", "");
+        Path mountPoint = Files.createSymbolicLink(Path.of(source, "media/disk"), disk);
+        places.expect(0, nightly);
+        assertThat(places.expect(0, "sync", "--dry-run", "--follow-links", source, target))
+                .contains("found 0 changes");
+        Files.delete(mountPoint);
+        // The mount point is empty, gets a stray file, gets a file in place of a directory, or is gone with its parent.
+        List<String> states = new ArrayList<>(List.of("media/disk/", "media/disk/stray", "media/disk/d", "other/"));
+        Collections.shuffle(states, random);
+        for (int night = 0; night < states.size(); night++) {
+            places.remove(source + "media");
+            places.write(source + states.get(night), "");
+            Files.move(Path.of(source, "day" + night), Path.of(source, "day" + (night + 1)));
+            String said = places.expect(4, nightly);
+            assertThat(places.read(target))
+                    .as(said)
+                    .containsKeys("media/disk/a", "media/disk/b", "media/disk/d/c", "day" + (night + 1))
+                    .doesNotContainKey("day" + night);
+            // This must not disarm the guard.
+            places.run(List.of("sync", source, target));
+        }
+        // Programs fill the bare directory, and one of them starts a file anew.
+        places.remove(source + "media");
+        for (String name : List.of("a", "1", "2", "3", "4", "5")) {
+            places.write(source + "media/disk/" + name, "fresh");
+        }
+        for (int night = 0; night < 2; night++) {
+            String said = places.expect(4, nightly);
+            assertThat(places.read(target + "media/disk/"))
+                    .as(said)
+                    .containsAllEntriesOf(Map.of("a", "a", "b", "b", "d/c", "d/c", "5", "fresh"));
+        }
+        // The disk's files have moved into the directory for good.
+        places.remove(source + "media");
+        for (String name : List.of("a", "b", "d/c")) {
+            places.write(source + "media/disk/" + name, name);
+        }
+        places.expect(0, "sync", "--delete", "--allow-empty-source", source, target);
+        places.remove(source + "media/disk/d");
+        Files.delete(mountPoint.resolve("a"));
+        places.expect(0, nightly);
+        assertThat(places.read(target)).isEqualTo(places.read(source));
+    }
+
     private void refuses(int exitCode, String source, String target, List<String> line) throws IOException {
         List<Map<String, String>> before = List.of(places.read(source), places.read(target));
         String said = places.expect(exitCode, line.toArray(String[]::new));
@@ -128,7 +309,9 @@ class SyncProperties {
         places.remove(source + "mnt/disk");
         places.write(source + "mnt/lost+found/", "");
         for (int night = 0; night < 2; night++) {
-            refuses(2, source, target, line);
+            places.write(source + "new" + night, "3");
+            assertThat(places.expect(4, line.toArray(String[]::new))).contains("mnt/: looks like a disk");
+            assertThat(places.read(target)).containsKeys("mnt/disk/file", "new" + night);
             // A sync of the empty directory must not disarm the check.
             places.expect(0, "sync", source, target);
         }

@@ -48,7 +48,9 @@ public final class SyncCommand extends CliCommand {
             description = "afterwards, unless a file has failed, delete from the target what the source does not have")
     private boolean delete;
 
-    @Option(names = "--allow-empty-source", description = "let --delete empty a directory whose source has no files")
+    @Option(
+            names = "--allow-empty-source",
+            description = "let --delete remove the copy of a source without files, or of a disk that is not mounted")
     private boolean allowEmptySource;
 
     @Option(
@@ -72,7 +74,8 @@ public final class SyncCommand extends CliCommand {
             throw Failure.usage((allowEmptySource ? "--allow-empty-source" : "--max-delete")
                     + " applies to --delete; add that, or omit it");
         }
-        TreeSync.Deletion deletion = new TreeSync.Deletion(delete, allowEmptySource, PlanCheck.maxDeletions(maxDelete));
+        TreeSync.Deletion deletion = new TreeSync.Deletion(delete, allowEmptySource);
+        PlanCheck check = new PlanCheck(maxDelete);
         RemotePath from = isRemote(source) ? RemotePath.parseSource(source, session) : null;
         RemotePath to = isRemote(target) ? RemotePath.parse(target).directory() : null;
         if (from == null && to == null) {
@@ -89,7 +92,7 @@ public final class SyncCommand extends CliCommand {
             SyncSide sourceSide =
                     from == null ? new LocalSide(run, directory(source), followLinks) : remoteSource(run, from);
             TreeSync.ofSync(run, sourceSide, to == null ? localTarget(run) : remoteTarget(run, to), deletion, cache())
-                    .run();
+                    .run(check);
             return run.finish(Map.of("deleted", run.transfers().deleted(), "deletedPaths", run.deletedPaths()));
         }
     }

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -39,10 +40,17 @@ final class BatchUpload {
     /**
      * Something to store.
      *
+     * @param marks metadata besides the time and the mode
      * @param alone stores the item with a request of its own, and records the result
      * @param guard throws if a symbolic link has replaced the file, or a directory above it
      */
-    record Item(ItemType kind, Path source, RemotePath target, Transfers.Task alone, Transfers.Task guard) {}
+    record Item(
+            ItemType kind,
+            Path source,
+            RemotePath target,
+            Map<String, String> marks,
+            Transfers.Task alone,
+            Transfers.Task guard) {}
 
     /** @param unsent ownership that the volume does not take */
     private record Encoded(Item item, FileBatch.Item json, int jsonBytes, int size, Optional<Ownership> unsent) {}
@@ -151,7 +159,8 @@ final class BatchUpload {
             metadata = LocalFile.linkMetadata(item.source);
         } else {
             LocalFile before = LocalFile.of(item.source);
-            metadata = before.metadata();
+            metadata = new TreeMap<>(owners.metadataOf(item.source, before));
+            metadata.putAll(item.marks);
             if (item.kind == ItemType.FILE) {
                 try (InputStream in = Files.newInputStream(item.source)) {
                     content = in.readNBytes(StoreLimits.MAX_INLINE_BYTES);

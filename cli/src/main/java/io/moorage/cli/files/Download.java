@@ -2,6 +2,7 @@ package io.moorage.cli.files;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.Maps;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.mount.linux.PosixAcls;
@@ -21,14 +22,15 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -85,23 +87,19 @@ public final class Download {
         return Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS) && LocalFile.hasContentOf(target, entry, verify);
     }
 
-    /** Queues the download of a listed file. */
-    void submit(
+    /** @param content in base64, if it came with the listing; else null */
+    private record Source(RemotePath path, RemoteFiles.Entry entry, String content) {}
+
+    /** Fetches a listed file, and records the result. */
+    void fetch(
             RemotePath path,
             FileInfo listed,
             Path target,
             Transfers transfers,
             LocalOwners owners,
-            boolean skipExisting) {
-        Source source = new Source(path, RemoteFiles.Entry.of(listed), listed.content());
-        transfers.submit(path.toString(), () -> fetch(source, target, transfers, owners, skipExisting));
-    }
-
-    /** @param content in base64, if it came with the listing; else null */
-    private record Source(RemotePath path, RemoteFiles.Entry entry, String content) {}
-
-    private void fetch(Source source, Path target, Transfers transfers, LocalOwners owners, boolean skipExisting)
+            boolean skipExisting)
             throws IOException {
+        Source source = new Source(path, RemoteFiles.Entry.of(listed), listed.content());
         RemoteFiles.Entry entry = source.entry;
         if (skipExisting && isFetched(target, entry)) {
             progress.expect(-entry.size());
@@ -154,12 +152,7 @@ public final class Download {
                 try (OutputStream out = TemporaryFiles.open(part)) {
                     copy(source, out);
                 }
-                owners.restore(part, entry.ownership(), target, () -> {
-                    LocalFile.restore(part, entry.metadata(), false);
-                    if (PosixMetadata.mode(entry.metadata(), false).isEmpty()) {
-                        inheritPermissions(part, absolute, owners);
-                    }
-                });
+                owners.restore(part, entry.ownership(), target, () -> setAttributes(part, absolute, entry, owners));
             }
             Files.move(part, absolute, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
         } finally {
@@ -168,16 +161,61 @@ public final class Download {
         progress.fileDone();
     }
 
+    private void setAttributes(Path part, Path target, RemoteFiles.Entry entry, LocalOwners owners) throws IOException {
+        Map<String, String> metadata = entry.metadata();
+        // The file stays private until its ACL is settled.
+        LocalFile.restore(part, Maps.filterKeys(metadata, name -> !PosixMetadata.MODE.equals(name)), false);
+        OptionalInt stored = PosixMetadata.mode(metadata, false);
+        if (stored.isEmpty()) {
+            inheritPermissions(part, target, owners);
+        } else {
+            LocalFile.setMode(part, OptionalInt.of(keepAcl(part, target, stored.getAsInt(), entry, owners)), 0);
+        }
+    }
+
+    /**
+     * Gives a download the ACL of the file that it replaces, or none if that has none. The group comes with an ACL, unless the download
+     * has got its stored one. Returns the mode to set.
+     */
+    private static int keepAcl(Path part, Path target, int mode, RemoteFiles.Entry entry, LocalOwners owners) {
+        if (!Files.isRegularFile(target, LinkOption.NOFOLLOW_LINKS)) {
+            return mode;
+        }
+        int safeBits = -1;
+        try {
+            OptionalInt bits = LocalOwners.safeBits(target, mode);
+            if (bits.isPresent()) {
+                safeBits = bits.getAsInt() & ~070;
+                if (!owners.hasStoredGroup(part, entry.ownership())) {
+                    copyGroup(target, part);
+                }
+                PosixAcls.copy(target, part);
+            } else if (LocalOwners.safeBits(part, mode).isPresent()) {
+                // The temporary file has inherited the default ACL of its directory.
+                safeBits = ~070;
+                PosixAcls.copy(target, part);
+            }
+            return mode;
+        } catch (IOException e) {
+            owners.reportLostAcl(target, e);
+            return mode & safeBits;
+        }
+    }
+
+    private static void copyGroup(Path from, Path to) throws IOException {
+        Object group = Files.getAttribute(from, "unix:gid");
+        if (!group.equals(Files.getAttribute(to, "unix:gid"))) {
+            Files.setAttribute(to, "unix:gid", group);
+        }
+    }
+
     /** Gives a download without a stored mode the permissions of the file that it replaces, or those of a new file. */
     private void inheritPermissions(Path part, Path target, LocalOwners owners) throws IOException {
         Set<PosixFilePermission> permissions = defaultPermissions.getIfPresent(target.getParent());
         if (Files.isRegularFile(target)) {
-            PosixFileAttributes former = Files.readAttributes(target, PosixFileAttributes.class);
-            permissions = new HashSet<>(former.permissions());
+            permissions = new HashSet<>(Files.getPosixFilePermissions(target));
             try {
-                if (!Files.getAttribute(target, "unix:gid").equals(Files.getAttribute(part, "unix:gid"))) {
-                    Files.setAttribute(part, "posix:group", former.group());
-                }
+                copyGroup(target, part);
                 // With an ACL, these bits are its mask, and not the rights of the group.
                 if (!Collections.disjoint(permissions, GROUP_BITS)) {
                     PosixAcls.copy(target, part);

@@ -1,6 +1,7 @@
 package io.moorage.cli.files;
 
 import io.moorage.cli.files.SyncSide.ItemType;
+import io.moorage.cli.files.SyncSide.Mount;
 import io.moorage.cli.files.SyncSide.TreeItem;
 import io.moorage.protocol.PosixMetadata;
 import io.moorage.sdk.http.ApiException;
@@ -28,11 +29,11 @@ record ItemComparison(SyncSide source, SyncSide target, TransferRun.Choices choi
         if (from.type() != to.type() || (from.type() == ItemType.FILE && from.size() != to.size())) {
             return Lack.ALL;
         }
-        if (to.size() > 0 && target instanceof VolumeSide volume && volume.isLost(to)) {
+        if (to.size() > 0 && target.isLost(to)) {
             return Lack.ALL;
         }
         try {
-            boolean isLocal = target instanceof LocalSide;
+            boolean isLocal = target.isUpdatedInPlace();
             // A local top directory that is in use keeps its own attributes.
             if (hasAttributes(from, to) || (isLocal && from.path().isEmpty())) {
                 return !from.hasContent() || hasContent(from, to) ? Lack.NOTHING : Lack.ALL;
@@ -49,7 +50,12 @@ record ItemComparison(SyncSide source, SyncSide target, TransferRun.Choices choi
 
     private boolean hasAttributes(TreeItem from, TreeItem to) throws IOException {
         if (from.type() != ItemType.LINK
-                && ((from.mtime() != null && !hasTime(from, to)) || (from.mode() >= 0 && from.mode() != to.mode()))) {
+                && ((from.mtime() != null && !hasTime(from, to))
+                        || (from.mode() >= 0 && source.modeOfCopy(from) != to.mode()))) {
+            return false;
+        }
+        Mount mount = source.mountAt(from.path(), to);
+        if (mount == (to.isCopyOfMountPoint() ? Mount.FORMER : Mount.PRESENT)) {
             return false;
         }
         if (from.remote() != null

@@ -2,7 +2,6 @@ package io.moorage.cli.files;
 
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.PosixMetadata;
-import io.moorage.sdk.WriteOptions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -45,11 +44,6 @@ record LocalFile(long size, Instant mtime, int mode) {
 
     private static boolean hasPermissions(Path path) {
         return path.getFileSystem().supportedFileAttributeViews().contains("unix");
-    }
-
-    /** Returns options that store the time and the permissions. */
-    WriteOptions options() {
-        return WriteOptions.NONE.withMetadata(metadata());
     }
 
     Map<String, String> metadata() {
@@ -116,7 +110,7 @@ record LocalFile(long size, Instant mtime, int mode) {
         return mode.isPresent() && (mode.getAsInt() | OWNER_BITS) == (of(directory).mode | OWNER_BITS);
     }
 
-    private static void setMode(Path path, OptionalInt mode, int addedBits) throws IOException {
+    static void setMode(Path path, OptionalInt mode, int addedBits) throws IOException {
         if (mode.isPresent() && hasPermissions(path)) {
             Files.setAttribute(path, UNIX_MODE, mode.getAsInt() | addedBits);
         }

@@ -5,10 +5,12 @@ import com.google.common.collect.Iterators;
 import com.google.common.graph.Traverser;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
+import io.moorage.cli.files.ItemComparison.Lack;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
@@ -21,13 +23,14 @@ import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +44,10 @@ public final class LocalSide implements SyncSide {
     private static final int NAMES_PER_PART = 10_000;
 
     private static final int NAMES_PER_MERGED_PART = 100_000;
+
+    /** Further paths that vanish during a listing are failures, which keep all copies too. */
+    private static final int MAX_MISSED = 100_000;
+
     private static final Comparator<TreeItem> BY_PATH = Comparator.comparing(TreeItem::path, StoreLimits.KEY_ORDER);
 
     private final TransferRun run;
@@ -50,22 +57,46 @@ public final class LocalSide implements SyncSide {
     private final LocalOwners owners;
     private final Excludes excludes;
     private final boolean isOfPut;
-    private final Path ownData;
+    private final boolean skipsExisting;
+    private final DataDirectories dataDirectories;
+    private final MountPoints mountPoints;
+    private final FullNames.LocalTop names;
+    /** The paths that have vanished during the listing. They may have got names that the listing has passed. */
+    private final Set<String> missed = new HashSet<>();
+
+    private boolean isSource;
 
     /** The directory need not exist. It is followed if it is a link itself. */
     public LocalSide(TransferRun run, Path directory, boolean followsLinks) throws IOException {
-        this(run, directory, followsLinks, run.choices().excludes(), false);
+        this(run, directory, followsLinks, run.choices().excludes(), false, false);
     }
 
     /** For {@code put}, a link without a target is left out, and an invalid name is a usage error. */
-    LocalSide(TransferRun run, Path directory, boolean followsLinks, Excludes excludes, boolean isOfPut)
+    static LocalSide ofPut(TransferRun run, UploadSources.Placed placed, boolean followsLinks) throws IOException {
+        return new LocalSide(run, placed.source(), followsLinks, placed.excludes(), true, false);
+    }
+
+    static LocalSide ofGet(TransferRun run, Path directory, boolean skipsExisting) throws IOException {
+        return new LocalSide(run, directory, false, run.choices().excludes(), false, skipsExisting);
+    }
+
+    private LocalSide(
+            TransferRun run,
+            Path directory,
+            boolean followsLinks,
+            Excludes excludes,
+            boolean isOfPut,
+            boolean skipsExisting)
             throws IOException {
         this.excludes = excludes;
         this.isOfPut = isOfPut;
-        this.ownData = realPath(run.dataDirectory());
+        this.skipsExisting = skipsExisting;
         this.run = run;
         this.argument = directory;
         this.top = Files.exists(directory) ? directory.toRealPath() : directory;
+        this.dataDirectories = new DataDirectories(run, top);
+        this.mountPoints = new MountPoints(top, Path.of("/etc/fstab"));
+        this.names = FullNames.LocalTop.of(directory, Path.of(""));
         this.followsLinks = followsLinks;
         this.owners = new LocalOwners(run.transfers(), run.choices().carriesOwners());
     }
@@ -89,44 +120,125 @@ public final class LocalSide implements SyncSide {
                         .normalize();
     }
 
-    /** Whether a directory holds the data and the keys of this or another Moorage. */
-    boolean isDataDirectory(String path) {
-        return isDataDirectory(resolve(path));
+    @Override
+    public boolean admitAsSource(boolean hasOthers) throws IOException {
+        isSource = true;
+        if (dataDirectories.isOne("")) {
+            if (hasOthers) {
+                run.transfers().addLeftOut(show(""), "is Moorage's own directory");
+                return false;
+            }
+            throw Failure.usage(show("") + " is Moorage's own directory; " + (isOfPut ? "exclude it, or " : "")
+                    + "choose another source");
+        }
+        dataDirectories
+                .findAbove()
+                .ifPresent(data -> run.warn(show("") + " is in Moorage's own directory " + data
+                        + ", so its copy may hold keys, and is no usable backup"));
+        return true;
     }
 
-    /** One marker suffices for the command's own data directory. Without any, it is an ordinary directory, as /data in a container can be. */
-    private boolean isDataDirectory(Path directory) {
-        return hasStoreFiles(directory)
-                || (directory.equals(ownData)
-                        && Stream.of("cluster.json", "curlrc", "credentials", "backup.key", "data/node/groups")
-                                .anyMatch(name -> Files.exists(directory.resolve(name))));
-    }
-
-    private static boolean hasStoreFiles(Path directory) {
-        return directory.resolve("lock").toFile().exists()
-                && Stream.of("cluster.json", "curlrc", "data/node/groups")
-                        .anyMatch(name -> Files.exists(directory.resolve(name)))
-                && Stream.of("credentials", "data").anyMatch(name -> Files.exists(directory.resolve(name)));
-    }
-
-    void checkOutsideDataDirectories() throws IOException {
-        dataDirectoryAbove().ifPresent(data -> {
+    @Override
+    public void admitAsTarget(boolean isCompared) throws IOException {
+        dataDirectories.findAbove().ifPresent(data -> {
             throw Failure.usage(top + " is in Moorage's own directory " + data + "; choose another target");
         });
     }
 
-    Optional<Path> dataDirectoryAbove() throws IOException {
-        for (Path above = realPath(top); above != null; above = above.getParent()) {
-            if (isDataDirectory(above)) {
-                return Optional.of(above);
-            }
-        }
-        return Optional.empty();
+    @Override
+    public boolean isInDataDirectory(String path, Use use) {
+        return dataDirectories.contain(path, use);
     }
 
     @Override
-    public boolean isFullName(Excludes.IdlePattern pattern) throws IOException {
-        return FullNames.isLocal(pattern, argument, Path.of(""));
+    public Mount mountAt(String path, @Nullable TreeItem copy) {
+        if (mountPoints.contains(path)) {
+            return Mount.PRESENT;
+        }
+        return (copy != null && copy.isCopyOfMountPoint()) || mountPoints.isConfigured(path)
+                ? Mount.FORMER
+                : Mount.NONE;
+    }
+
+    @Override
+    public boolean wasMissed(String path) {
+        // The type of a name that vanished before it was examined is unknown, so it may have been a directory.
+        for (int slash = path.indexOf('/'); slash >= 0 && !missed.isEmpty(); slash = path.indexOf('/', slash + 1)) {
+            if (missed.contains(path.substring(0, slash)) || missed.contains(path.substring(0, slash + 1))) {
+                return true;
+            }
+        }
+        return missed.contains(path);
+    }
+
+    @Override
+    public boolean probablyHas(TreeItem item) {
+        return skipsExisting && new File(show(item.path())).exists();
+    }
+
+    @Override
+    public boolean isUpdatedInPlace() {
+        return true;
+    }
+
+    @Override
+    public String whyLeftOut(boolean isLink) {
+        if (!isLink) {
+            return "is neither a file nor a directory";
+        }
+        return isOfPut ? "is a symbolic link (--follow-links)" : VolumeSide.UNSTORED_LINK;
+    }
+
+    @Override
+    public void fill(SyncSide source, SyncPlan plan) throws IOException {
+        TreeDownload download = new TreeDownload(run, (VolumeSide) source, this, skipsExisting);
+        if (run.choices().isDryRun()) {
+            plan.steps.forEach(download::print);
+            return;
+        }
+        download.write(
+                plan.changesMuch(),
+                writer -> plan.steps.forEach(step -> {
+                    owners.checkListed(
+                            step.item().info(), source.show(step.item().path()));
+                    writer.accept(step);
+                }));
+    }
+
+    @Override
+    public void write(SyncSide source, boolean listsContents, Pass pass) throws IOException {
+        new TreeDownload(run, (VolumeSide) source, this, skipsExisting).write(listsContents, pass);
+    }
+
+    @Override
+    public void sendTo(VolumeSide target, boolean listsContents, Pass pass) throws IOException {
+        TreeUpload tree = new TreeUpload(run, target.upload(), this, target.resolve(""));
+        pass.feed(step -> {
+            if (step.lack() != Lack.NOTHING) {
+                tree.add(step.item());
+            }
+        });
+        tree.flush();
+    }
+
+    @Override
+    public void finishSync(SyncSide source, SyncPlan plan) throws IOException {
+        if (run.transfers().deleted() > 0) {
+            write(source, false, plan.only(path -> false));
+        } else if (!Files.isDirectory(top)) {
+            Files.createDirectories(top);
+        }
+    }
+
+    @Override
+    public boolean isFullName(Excludes.IdlePattern pattern, boolean isOnlyArgument) throws IOException {
+        return FullNames.isLocal(pattern, argument, Path.of(""), isOnlyArgument);
+    }
+
+    @Override
+    public void noteFullName(Excludes patterns, String path, boolean isOwn) {
+        // A local name may be meant to protect a file from being replaced, or its copy from being deleted.
+        patterns.noteFullName(names, path);
     }
 
     /** Throws if a file of the plan has become a symbolic link, or now lies below one. */
@@ -169,12 +281,12 @@ public final class LocalSide implements SyncSide {
         return Files.notExists(top)
                 ? Collections.emptyIterator()
                 : Traverser.<TreeItem>forTree(this::children)
-                        .depthFirstPreOrder(describe(""))
+                        .depthFirstPreOrder(describeListed(""))
                         .iterator();
     }
 
     private Iterable<TreeItem> children(TreeItem parent) {
-        if (parent.hasContent() || excludes.covers(parent.path()) || isDataDirectory(parent.path())) {
+        if (parent.hasContent() || excludes.covers(parent.path()) || dataDirectories.isOne(parent.path())) {
             return List.of();
         }
         return () -> isOfPut
@@ -196,8 +308,15 @@ public final class LocalSide implements SyncSide {
 
         @SuppressWarnings("StreamResourceLeak") // computeNext closes the stream.
         private void open() throws IOException {
-            checkNoLoop(resolve(path));
-            stream = Files.newDirectoryStream(resolve(path));
+            try {
+                checkNoLoop(resolve(path));
+                stream = Files.newDirectoryStream(resolve(path));
+            } catch (IOException e) {
+                if (noteIfMissed(path, e)) {
+                    return;
+                }
+                throw e;
+            }
             files = stream.iterator();
             hasMore = true;
         }
@@ -225,8 +344,11 @@ public final class LocalSide implements SyncSide {
 
     private void addChild(List<TreeItem> items, String path) {
         try {
-            items.add(describe(path));
+            items.add(describeListed(path));
         } catch (IOException e) {
+            if (noteIfMissed(path, e)) {
+                return;
+            }
             if (excludes.covers(path)) {
                 items.add(new TreeItem(path, ItemType.OTHER, 0, null, -1, 0, null, null));
             } else if (isOfPut && path.contains("\ufffd")) {
@@ -244,6 +366,61 @@ public final class LocalSide implements SyncSide {
         }
     }
 
+    /** Returns whether a failure of the listing only means that a path has vanished. */
+    private boolean noteIfMissed(String path, IOException failure) {
+        if (!hasVanished(path, failure) || missed.size() >= MAX_MISSED) {
+            return false;
+        }
+        if (isSource && !excludes.covers(path)) {
+            run.transfers().addVanished(show(path));
+            if (!isOfPut) {
+                missed.add(path);
+            }
+        }
+        return true;
+    }
+
+    @Override
+    public Transfers.Task unlessVanished(TreeItem item, Transfers.Task task) {
+        return () -> {
+            try {
+                task.run();
+            } catch (IOException e) {
+                if (!hasVanished(item.path(), e) && !isNowDirectory(item)) {
+                    throw e;
+                }
+                run.transfers().addVanished(show(item.path()));
+                run.progress().expect(-item.size());
+            }
+        };
+    }
+
+    private boolean isNowDirectory(TreeItem item) {
+        return item.hasContent() && Files.isDirectory(resolve(item.path()), LinkOption.NOFOLLOW_LINKS);
+    }
+
+    /**
+     * Whether a failure means that a program has removed a listed path. A name that Java cannot decode, a link without a target, and the
+     * files of a disk that was unmounted meanwhile cannot be found either, but they must keep --delete from deleting.
+     */
+    private boolean hasVanished(String path, IOException failure) {
+        if (path.contains("\ufffd") || !mountPoints.areInPlaceAbove(path)) {
+            return false;
+        }
+        Path file = resolve(path);
+        for (Path each = file; each != null && !each.equals(top); each = each.getParent()) {
+            if (followsLinks && Files.isSymbolicLink(each) && !Files.exists(each)) {
+                return false;
+            }
+            boolean wasDirectory = !each.equals(file) || path.endsWith("/");
+            if (wasDirectory && Files.isRegularFile(each, LinkOption.NOFOLLOW_LINKS)) {
+                return true;
+            }
+        }
+        // The name may exist again by now, because some editors remove a file before they write it anew.
+        return failure instanceof NoSuchFileException;
+    }
+
     private void checkNoLoop(Path directory) throws IOException {
         for (Path above = directory.getParent();
                 followsLinks && above != null && above.startsWith(top);
@@ -252,6 +429,14 @@ public final class LocalSide implements SyncSide {
                 throw new IOException("a symbolic link leads back to " + above + "; leave it out with --exclude");
             }
         }
+    }
+
+    private TreeItem describeListed(String path) throws IOException {
+        TreeItem item = describe(path);
+        if (!item.hasContent()) {
+            mountPoints.note(item.path());
+        }
+        return item;
     }
 
     private TreeItem describe(String path) throws IOException {
@@ -283,6 +468,11 @@ public final class LocalSide implements SyncSide {
     }
 
     @Override
+    public int modeOfCopy(TreeItem item) {
+        return LocalOwners.modeWithoutAcl(resolve(item.path()), item.mode());
+    }
+
+    @Override
     public byte[] sha256(TreeItem item) throws IOException {
         Path file = resolve(item.path());
         return item.type() == ItemType.LINK
@@ -296,8 +486,11 @@ public final class LocalSide implements SyncSide {
     }
 
     /** Refuses a directory on another device than the top. Files are not compared, because overlayfs gives them other devices. */
-    void checkNotMounted(String directory) throws IOException {
-        if (!Objects.equals(Files.getAttribute(top, "unix:dev"), Files.getAttribute(resolve(directory), "unix:dev"))) {
+    @Override
+    public void checkDeletableIn(String directory) throws IOException {
+        if (mountPoints.contains(directory)
+                && !Objects.equals(
+                        Files.getAttribute(top, "unix:dev"), Files.getAttribute(resolve(directory), "unix:dev"))) {
             throw Failure.usage("--delete would reach into another file system at " + show(directory)
                     + ", so nothing was changed; exclude that directory, and sync it separately");
         }

@@ -10,6 +10,7 @@ import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.PosixOwner;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -43,6 +44,11 @@ public final class OwnershipUpload {
     /** @param isLink whether to describe a symbolic link itself */
     Optional<Ownership> read(Path source, boolean isLink) throws IOException {
         return local.read(source, isLink);
+    }
+
+    /** See {@link LocalOwners#metadataOf}. */
+    Map<String, String> metadataOf(Path source, LocalFile file) {
+        return local.metadataOf(source, file);
     }
 
     /** Whether to send ownership. A user who may not see the settings finds out by trying. */

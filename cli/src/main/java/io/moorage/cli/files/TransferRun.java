@@ -5,10 +5,14 @@ import io.moorage.cli.Session;
 import io.moorage.cli.Units;
 import io.moorage.sdk.MoorageApi;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /** What the transfers of one command share: the client, the progress line, the results, and the report at the end. */
@@ -21,13 +25,22 @@ public final class TransferRun implements AutoCloseable {
 
     private record Planned(String action, String path) {}
 
+    /** Without a writable directory JNA logs a stack trace, besides the failure that we report. An unreferenced logger loses its level. */
+    private static final class JnaLog {
+        private static final Logger LOGGER = Logger.getLogger("com.sun.jna");
+
+        static void mute() {
+            LOGGER.setLevel(Level.OFF);
+        }
+    }
+
     private final Session session;
     private final String verb;
     private final Choices choices;
     private final MoorageApi api;
     private final Progress progress;
     private final Transfers transfers;
-    private final Spool.Storage spools = new Spool.Storage();
+    private final Spool.Storage spools;
     private final List<Planned> planned = new ArrayList<>();
     private final List<String> deletedPaths = new ArrayList<>();
     private long plannedCount;
@@ -37,6 +50,7 @@ public final class TransferRun implements AutoCloseable {
         this.session = session;
         this.verb = verb;
         this.choices = choices;
+        this.spools = new Spool.Storage(temporaryDirectories(session));
         this.api = session.client();
         this.progress = new Progress(session.console(), command, !session.json() && !choices.isDryRun);
         this.transfers = new Transfers(choices.jobs, this::warn);
@@ -47,6 +61,28 @@ public final class TransferRun implements AutoCloseable {
                     : summary()
                             + ". Each file that was under way is complete or as it was before; the rest is unchanged";
         });
+    }
+
+    /** Also offers them to JNA, which reads ACLs, and must unpack a library for that. Its own choice may be unfit. */
+    private static List<Path> temporaryDirectories(Session session) {
+        String usual = System.getProperty("java.io.tmpdir");
+        List<Path> directories = Stream.concat(session.variable("TMPDIR").stream(), Stream.of(usual, "/var/tmp"))
+                .map(Path::of)
+                .distinct()
+                .toList();
+        if (System.getProperty("jna.tmpdir") == null && overridesJna(directories, Path.of(usual))) {
+            directories.stream()
+                    .filter(Files::isWritable)
+                    .findFirst()
+                    .ifPresentOrElse(directory -> System.setProperty("jna.tmpdir", directory.toString()), JnaLog::mute);
+        }
+        return directories;
+    }
+
+    /** JNA ignores TMPDIR, which is the user's remedy for a usual directory that allows no programs. */
+    static boolean overridesJna(List<Path> directories, Path usual) {
+        Path first = directories.get(0);
+        return !Files.isWritable(usual) || (!first.equals(usual) && Files.isWritable(first));
     }
 
     public Choices choices() {

@@ -9,6 +9,7 @@ import io.moorage.sdk.model.FileInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -53,24 +54,36 @@ final class TreeUpload {
         }
         Transfers.Task guard = () -> side.checkNotRedirected(item);
         if (run.choices().isDryRun()) {
-            transfers.run(source.toString(), () -> {
+            transfers.run(source.toString(), side.unlessVanished(item, () -> {
                 TargetChecks.checkName(path);
                 if (kind != ItemType.FILE || !upload.skips(source, path)) {
                     run.addPlanned("write", path);
                 }
-            });
+            }));
             transfers.checkNotEnded();
             return;
         }
+        Map<String, String> marks =
+                side.mountAt(item.path(), null) == SyncSide.Mount.PRESENT ? Map.of(MountPoints.MARK, "true") : Map.of();
         Transfers.Task alone = switch (kind) {
             case FILE -> () -> store(source, path, guard);
             case LINK -> () -> storeLink(source, path);
             case OTHER -> throw new IllegalArgumentException(source + " cannot be stored");
             case DIRECTORY ->
                 () -> upload.owners()
-                        .send(path, RequestBody.NONE, LocalFile.of(source).options(), source, false);
+                        .send(
+                                path,
+                                RequestBody.NONE,
+                                WriteOptions.NONE
+                                        .withMetadata(upload.owners().metadataOf(source, LocalFile.of(source)))
+                                        .withMetadata(marks),
+                                source,
+                                false);
         };
-        batches.get().add(new BatchUpload.Item(kind, source, path, alone, guard), item.size());
+        batches.get()
+                .add(
+                        new BatchUpload.Item(kind, source, path, marks, side.unlessVanished(item, alone), guard),
+                        item.size());
     }
 
     private void store(Path file, RemotePath path, Transfers.Task guard) throws IOException {

@@ -74,6 +74,24 @@ class CallCostsTest {
                     group,
                     put,
                     key -> s3.headObject(b -> b.bucket(bucket).key(key)));
+            for (String operation : List.of("copy", "move")) {
+                String query = "?overwrite=true&to=replaced&op=" + operation;
+                String files = "/storage/volumes/" + bucket + "/files/";
+                assertCost(
+                        operation,
+                        WRITE,
+                        group,
+                        put,
+                        key -> assertStatus(
+                                rest.send("POST", files + key + "?op=" + operation + "&to=new-" + key, null), 200));
+                // A stat shows whether the cluster has the source's key for SSE-S3.
+                assertCost(
+                        operation + " that replaces",
+                        new Cost(2, 1),
+                        group,
+                        put,
+                        key -> assertStatus(rest.send("POST", files + key + query, null), 200));
+            }
             assertCost(
                     "DELETE",
                     WRITE,

@@ -19,6 +19,7 @@ import io.moorage.client.VolumeStore;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
 import io.moorage.it.mounts.MountCalls;
+import io.moorage.mount.linux.PosixAcls;
 import io.moorage.protocol.FileModes;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Precondition;
@@ -44,14 +45,19 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.Tag;
@@ -232,6 +238,106 @@ class TreeTransfersTest {
     }
 
     @Test
+    void vanishedFilesAreLeftOutButAVanishedSourceDeletesNothing() throws Exception {
+        VolumeStore volume = S3Fixture.volume("tree-vanishing");
+        Path source = smallFiles(4);
+        Files.write(source.resolve("large"), TestFiles.content(100_000));
+        try (Proxy proxy = new Proxy(false)) {
+            proxy.hook = request -> {
+                if (request.endsWith("/batch") && Files.deleteIfExists(source.resolve("large"))) {
+                    for (String name : List.of("0/0", "1/1", "1", "2/2")) {
+                        Files.delete(source.resolve(name));
+                    }
+                    Files.createFile(source.resolve("1"));
+                    Files.createDirectory(source.resolve("2/2"));
+                }
+            };
+            assertThat(moorage(0, "put", "-r", source + "/.", "tree-vanishing:"))
+                    .contains("stored 1 file,", "large has vanished", "0/0 has", "1/1 has", "2/2 has");
+        }
+        moorage(0, "sync", "--delete", source.toString(), "tree-vanishing:");
+        Files.move(source.resolve("3/3"), source.resolve("3/renamed"));
+        try (Proxy proxy = new Proxy(false)) {
+            proxy.hook = request -> {
+                if (request.endsWith("/batch") && Files.exists(source.resolve("3"))) {
+                    Files.move(source, directory.resolve("unmounted"));
+                    Files.createDirectory(source);
+                }
+            };
+            assertThat(moorage(1, "sync", "--delete", source.toString(), "tree-vanishing:"))
+                    .contains("nothing was deleted");
+        }
+        assertThat(volume.stat("3/3", CallOptions.DEFAULT)).isPresent();
+    }
+
+    @Test
+    void filesThatVanishFromAVolumeAreLeftOut() throws Exception {
+        VolumeStore volume = S3Fixture.volume("tree-living");
+        S3Fixture.volume("tree-mirror");
+        for (String target : List.of(directory + "/copy", "tree-mirror:", "tree-living:copy")) {
+            for (String key : List.of("d/gone", "d/kept")) {
+                TestFiles.put(volume, key, TestFiles.content(100_000), CallOptions.DEFAULT);
+            }
+            try (Proxy proxy = new Proxy(false)) {
+                proxy.hook = request -> {
+                    if (request.matches("(GET|POST) [^?]*/gone.*")) {
+                        volume.delete("d/gone", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
+                    }
+                };
+                assertThat(moorage(0, "sync", "tree-living:d", target)).contains("copied 1 file,", "gone has vanished");
+            }
+        }
+    }
+
+    @Test
+    void aSourceThatVanishesFromAVolumeDeletesNothing() throws Exception {
+        VolumeStore volume = S3Fixture.volume("tree-moved");
+        Path former = Files.createFile(
+                Files.createDirectory(directory.resolve("copy")).resolve("former-name"));
+        // The source vanishes before its file is read, or at the end of its listing.
+        for (String moment : List.of("GET [^?]*/d/file.*", "GET .*limit=1(&.*)?")) {
+            TestFiles.put(volume, "d/file", TestFiles.content(100_000), CallOptions.DEFAULT);
+            try (Proxy proxy = new Proxy(false)) {
+                AtomicBoolean isListed = new AtomicBoolean();
+                AtomicBoolean isGone = new AtomicBoolean();
+                proxy.hook = request -> {
+                    if (request.contains("limit=1000")) {
+                        isListed.set(true);
+                    } else if (isListed.get() && request.matches(moment) && !isGone.getAndSet(true)) {
+                        volume.delete("d/file", Precondition.getDefaultInstance(), CallOptions.DEFAULT);
+                    }
+                };
+                assertThat(moorage(1, "sync", "--delete", "tree-moved:d", directory + "/copy"))
+                        .contains("all of tree-moved:d/ has vanished");
+            }
+            assertThat(former).exists();
+        }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aReplacedFileGainsNoAclAndGetsItsStoredGroup() throws Exception {
+        S3Fixture.volume("tree-default-acl");
+        moorage(0, "volume", "set", "tree-default-acl", "--mountable");
+        Path file = Files.writeString(
+                Files.createDirectory(directory.resolve("shared")).resolve("file"), "a");
+        Files.setAttribute(file, "unix:mode", 0640);
+        moorage(0, "put", "-r", directory + "/shared/.", "tree-default-acl:");
+        setAcl(file.getParent(), "default", "777770");
+        moorage(0, "get", "-r", "tree-default-acl:", directory + "/shared");
+        assertThat(PosixAcls.safeBits(file)).isEmpty();
+        assertThat(Files.getAttribute(file, "unix:mode")).isEqualTo(FileModes.REGULAR | 0640);
+
+        assumeTrue(Files.getAttribute(file, "unix:uid").equals(0), "only root may choose any group");
+        Object group = Files.getAttribute(file, "unix:gid");
+        Files.setAttribute(file, "unix:gid", 4321);
+        setAcl(file, "access", "664040");
+        moorage(0, "get", "-r", "tree-default-acl:", directory + "/shared");
+        assertThat(PosixAcls.safeBits(file)).isPresent();
+        assertThat(Files.getAttribute(file, "unix:gid")).isEqualTo(group);
+    }
+
+    @Test
     void downloadsWithoutAModeExposeNothing() throws Exception {
         S3Fixture.volume("tree-private");
         try (S3Client s3 = S3Clients.of(TestUsers.ADMIN, S3Fixture.endpoint()).build()) {
@@ -255,6 +361,59 @@ class TreeTransfersTest {
         assertThat(Files.getAttribute(token, "unix:mode")).isEqualTo(FileModes.REGULAR | 0600);
         assertThat(Files.getPosixFilePermissions(local.resolve("new")))
                 .isEqualTo(Files.getPosixFilePermissions(Files.createFile(local.resolve("usual"))));
+    }
+
+    /** Each ACL has the rights of the owner, a named user, the group, a named group, the mask and the others. */
+    @ParameterizedTest
+    @CsvSource({"660060, 600", "604444, 600", "664044, 640", "664464, 644", "666644, 644", "777751, 751"})
+    @EnabledOnOs(OS.LINUX)
+    void aFileWithAnAclNeverComesBackMoreOpen(String acl, String safeMode) throws Exception {
+        String volume = "tree-acl-" + acl;
+        S3Fixture.volume(volume);
+        Path source = Files.createDirectory(directory.resolve("source"));
+        Path small = Files.write(source.resolve("small"), TestFiles.content(10));
+        Files.write(source.resolve("large"), TestFiles.content(100_000));
+        Files.createDirectory(source.resolve("d"));
+        List<String> names = List.of("small", "large", "d");
+        // The first copies have the mask as the rights of the group, as earlier releases stored them.
+        for (String name : names) {
+            Files.setAttribute(
+                    source.resolve(name), "unix:mode", Integer.parseInt("" + acl.charAt(0) + acl.substring(4), 8));
+        }
+        moorage(0, "sync", source.toString(), volume + ":");
+        for (String name : names) {
+            setAcl(source.resolve(name), "access", acl);
+        }
+        OptionalInt before = PosixAcls.safeBits(small);
+        moorage(0, "get", volume + ":small", small.toString());
+        assertThat(PosixAcls.safeBits(small)).isPresent().isEqualTo(before);
+
+        moorage(0, "sync", source.toString(), volume + ":");
+        assertThat(moorage(0, "sync", "--dry-run", source.toString(), volume + ":"))
+                .contains("found 0 changes");
+        assertThat(moorage(0, "put", small.toString(), volume + ":single")).contains("ACLs were not carried");
+        Path copy = directory.resolve("copy");
+        moorage(0, "get", "-r", volume + ":", copy.toString());
+        for (String name : List.of("small", "large", "d", "single")) {
+            assertThat(Integer.toOctalString((int) Files.getAttribute(copy.resolve(name), "unix:mode") & 0777))
+                    .as(name)
+                    .isEqualTo(safeMode);
+        }
+    }
+
+    private static void setAcl(Path file, String kind, String rights) throws Exception {
+        String script = """
+                import os, struct, sys
+                entries = zip([1, 2, 4, 8, 16, 32], map(int, sys.argv[2]))
+                acl = b"".join(struct.pack("<HHi", tag, bits, 1234 if tag in (2, 8) else -1) for tag, bits in entries)
+                os.setxattr(sys.argv[1], "system.posix_acl_" + sys.argv[3], struct.pack("<I", 2) + acl)
+                """;
+        assumeTrue(
+                new ProcessBuilder("python3", "-c", script, file.toString(), rights, kind)
+                                .start()
+                                .waitFor()
+                        == 0,
+                "the file system has no ACLs");
     }
 
     @Test
