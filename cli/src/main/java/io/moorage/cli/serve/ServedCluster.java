@@ -18,6 +18,7 @@ import io.moorage.cli.cluster.MountedKeys;
 import io.moorage.cli.cluster.Supervisor;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.client.MoorageClient;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.Moorage;
 import io.moorage.localkubernetes.LocalKubernetes;
@@ -47,6 +48,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -219,8 +221,13 @@ public final class ServedCluster {
             secrets.join().onNewKeys(() -> encryptionKeys = config.readEncryptionKeys());
             hasEncryptionKeys.complete(null);
             AccessKey key = secrets.join().adminKey().orElseThrow();
-            List<String> buckets =
-                    settings.buckets().stream().map(BucketSetting::name).toList();
+            List<String> buckets = new ArrayList<>();
+            settings.buckets().forEach(bucket -> buckets.add(bucket.name()));
+            if (!stored.has("status")) {
+                // No bucket can be created without it. A later start must serve the other volumes even if it is
+                // damaged.
+                buckets.add(VolumeRef.SYSTEM);
+            }
             await(() -> findLeaderless(nodes));
             await(() -> server.knows(key.id(), buckets)
                     ? Optional.empty()

@@ -87,6 +87,7 @@ import org.slf4j.LoggerFactory;
 @GradualRetry(maxAttempts = -1, initialInterval = 1000, intervalMultiplier = 2, maxInterval = 60_000)
 public final class StorageClusterReconciler implements Reconciler<StorageCluster> {
     private static final Logger LOG = LoggerFactory.getLogger(StorageClusterReconciler.class);
+    private static final Duration FIRST_START_INTERVAL = Duration.ofMillis(100);
     private static final Duration BUSY_INTERVAL = Duration.ofSeconds(1);
     private static final Duration IDLE_INTERVAL = TimeScale.pause(Duration.ofSeconds(10));
 
@@ -296,10 +297,21 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         if (defersCertificates(round.cluster)) {
             return Duration.ZERO;
         }
+        if (oneProcess.isPresent() && awaitsSystemVolume(round)) {
+            return FIRST_START_INTERVAL;
+        }
         if (round.busy || round.keysChange || round.snapshot.nodes().isEmpty()) {
             return BUSY_INTERVAL;
         }
         return oneProcess.isPresent() ? ONE_PROCESS_IDLE_INTERVAL : IDLE_INTERVAL;
+    }
+
+    /** No event reports that the first group has elected a leader, and {@code moorage serve} is not ready before it has this volume. */
+    private static boolean awaitsSystemVolume(ClusterRound round) {
+        return round.snapshot.systemGroup().isEmpty()
+                && (round.cluster.getStatus() == null
+                        || round.cluster.getStatus().groups().stream()
+                                .noneMatch(group -> Boolean.TRUE.equals(group.system())));
     }
 
     /** One process needs no certificates for its groups. So its first round starts the groups, and its second makes the certificates. */
