@@ -142,6 +142,14 @@ class ArchitectureTest {
             .resideInAnyPackage("java.security..", "io.grpc..", "org.apache.ratis..");
 
     @ArchTest
+    static final ArchRule onlyTheTableOfMemoryKnowsTheHeap = noClasses()
+            .that()
+            .doNotHaveFullyQualifiedName("io.moorage.protocol.ProcessSize")
+            .should()
+            .callMethod(Runtime.class, "maxMemory")
+            .because("a limit belongs into MemoryLimit, whose rows a test adds up");
+
+    @ArchTest
     static final ArchRule storeUsesNoThreads = noClasses()
             .that()
             .resideInAPackage("io.moorage.node.store..")

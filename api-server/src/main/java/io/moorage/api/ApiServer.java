@@ -34,6 +34,7 @@ import io.moorage.api.findings.ServerSymptoms;
 import io.moorage.api.http.AuditLog;
 import io.moorage.api.http.ClientAddresses;
 import io.moorage.api.http.Listener;
+import io.moorage.api.http.RequestMemory;
 import io.moorage.api.http.RequestPipeline;
 import io.moorage.api.http.RequestQueue;
 import io.moorage.api.kv.Watchers;
@@ -107,6 +108,7 @@ public final class ApiServer implements AutoCloseable {
 
     private final List<TlsIdentity> identities = new ArrayList<>();
     private final RateLimiter limiter;
+    private final RequestMemory memory;
     private final S3Server s3;
     private final Watchers watchers;
     private final WebhookDelivery webhooks;
@@ -170,6 +172,7 @@ public final class ApiServer implements AutoCloseable {
                 settings::mayBeEncrypted,
                 id -> users.find(id).map(key -> key.user().name()).orElse(""));
         SSLContext tls = config.server().tlsDirectory() == null ? null : tlsForClients(config, resources);
+        memory = new RequestMemory(config.limits());
         s3 = new S3Server(
                 config,
                 plane,
@@ -185,7 +188,8 @@ public final class ApiServer implements AutoCloseable {
                 accessLog,
                 audit,
                 limiter,
-                clients);
+                clients,
+                memory);
         traffic = new TrafficHistory(
                 volumes,
                 limiter,
@@ -230,7 +234,8 @@ public final class ApiServer implements AutoCloseable {
                 authenticator,
                 policies,
                 () -> resources.cluster().filter(ClusterState::hasConsole).isPresent());
-        RequestPipeline pipeline = new RequestPipeline(rest, config, registry, accessLog, audit, limiter, clients);
+        RequestPipeline pipeline =
+                new RequestPipeline(rest, config, registry, accessLog, audit, limiter, clients, memory);
         int administrationPort = config.administration().port();
         server = rest(
                 config,
@@ -376,6 +381,11 @@ public final class ApiServer implements AutoCloseable {
                 + Listener.queuedTasks(server)
                 + s3.queuedTasks()
                 + others.stream().mapToInt(Listener::queuedTasks).sum();
+    }
+
+    /** Returns how many downloads wait for a place. */
+    int waitingDownloads() {
+        return memory.waitingDownloads();
     }
 
     /** The port of the JSON APIs. */

@@ -55,7 +55,8 @@ public final class ClusterApiServer implements AutoCloseable {
         server.setClusterKeys(client::clusterKeys);
         server.export(client.callCounts());
         server.export(RequestQueue.gauge("upload-memory", client.contentWriter()::waitingUploads));
-        server.export(RequestQueue.gauge("download-memory", client::waitingDownloads));
+        server.export(RequestQueue.gauge(
+                "download-memory", () -> (long) client.waitingDownloads() + server.waitingDownloads()));
     }
 
     /** Whether this server knows an access key, and the home groups of some volumes. */

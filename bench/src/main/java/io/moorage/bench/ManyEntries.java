@@ -7,6 +7,8 @@ import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.StoreView;
+import io.moorage.protocol.MemoryLimit;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Content;
@@ -58,7 +60,7 @@ public final class ManyEntries {
             long start = cpuNanos();
             store = new GroupStore(new CachedKeyValueStore(
                     RocksKeyValueStore.open(directory, resources),
-                    new ValueCache(Runtime.getRuntime().maxMemory() / 32)));
+                    new ValueCache(ProcessSize.current().bytes(MemoryLimit.VALUE_CACHE))));
             try (GroupStore opened = store) {
                 if (isNew) {
                     fill();

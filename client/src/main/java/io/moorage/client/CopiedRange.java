@@ -1,10 +1,7 @@
 package io.moorage.client;
 
-import io.moorage.protocol.ProcessSize;
-import io.moorage.protocol.SharedLimit;
-import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.MemoryLimit;
 import java.io.FilterInputStream;
-import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -14,15 +11,16 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class CopiedRange extends FilterInputStream {
     private static final int WINDOW_BYTES = 2 << 20;
-    private static final SharedLimit BUFFERS =
-            new SharedLimit(ProcessSize.heldBytes(Runtime.getRuntime().maxMemory()));
 
-    private final SharedLimit buffers;
-    private final String user;
-    private int heldBytes;
+    /** The window while other copies have taken half of the memory. */
+    private static final int SHORT_WINDOW_BYTES = 128 << 10;
+
+    private static final NamedLimit BUFFERS = NamedLimit.of(MemoryLimit.COPIES, "copies");
+
+    private final NamedLimit.Held window;
 
     /**
-     * Waits for memory. The caller must not hold a permit for an upload meanwhile.
+     * Waits for memory. The caller must not have begun its upload yet.
      *
      * @throws MoorageException SLOW_DOWN if there is none until the deadline
      */
@@ -30,30 +28,17 @@ public final class CopiedRange extends FilterInputStream {
         this(reader, offset, length, call, BUFFERS);
     }
 
-    CopiedRange(EntryReader reader, long offset, long length, CallOptions call, SharedLimit buffers) {
-        super(new RangeInputStream(reader, offset, length, WINDOW_BYTES));
-        this.buffers = buffers;
-        this.user = call.user();
-        int bytes = (int) Math.min(length, WINDOW_BYTES);
-        try {
-            if (bytes == 0 || buffers.tryAcquire(user, bytes, call.deadline())) {
-                heldBytes = bytes;
-                return;
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        throw MoorageException.retryable(
-                ErrorCode.ERROR_CODE_SLOW_DOWN,
-                "too many copies are running; try again in a moment",
-                Duration.ofSeconds(1));
+    CopiedRange(EntryReader reader, long offset, long length, CallOptions call, NamedLimit buffers) {
+        super(null);
+        NamedLimit.Held spare = buffers.takeSpare(call.user(), Math.min(length, WINDOW_BYTES));
+        window = spare != null
+                ? spare
+                : buffers.take(call.user(), Math.min(length, SHORT_WINDOW_BYTES), call.deadline());
+        in = new RangeInputStream(reader, offset, length, spare != null ? WINDOW_BYTES : SHORT_WINDOW_BYTES);
     }
 
     @Override
     public void close() {
-        if (heldBytes > 0) {
-            buffers.release(user, heldBytes);
-            heldBytes = 0;
-        }
+        window.close();
     }
 }

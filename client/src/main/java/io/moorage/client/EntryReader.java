@@ -24,6 +24,12 @@ public interface EntryReader extends Closeable {
      */
     void transferTo(long offset, long length, OutputStream out) throws IOException;
 
+    /**
+     * Fails now if a later part of a range is in a cold store that is away. {@link #transferTo} makes this check itself, so only a caller
+     * that reads the range in several steps needs it.
+     */
+    default void checkReachable(long offset, long length) throws IOException {}
+
     @Override
     void close();
 }

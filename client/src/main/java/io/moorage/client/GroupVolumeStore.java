@@ -1,5 +1,7 @@
 package io.moorage.client;
 
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
 import com.google.common.io.CountingInputStream;
 import com.google.protobuf.ByteString;
 import io.moorage.client.VersionedStore.ComposeOptions;
@@ -80,6 +82,11 @@ record GroupVolumeStore(
         implements VolumeStore, VersionedStore {
     /** Larger entries are pinned while they are read, because they may be deleted meanwhile. */
     private static final long PIN_ABOVE_BYTES = 32L * 1024 * 1024;
+
+    /** The record of a large file has thousands of extents. All its readers share one copy. */
+    private static final Interner<Entry> LONG_ENTRIES = Interners.newWeakInterner();
+
+    private static final int MAX_UNSHARED_EXTENTS = 32;
 
     @Override
     public VersionedStore versions() {
@@ -278,10 +285,10 @@ record GroupVolumeStore(
                 }
             }
         }
-        Entry opened = entry;
+        Entry opened = entry.getExtentsCount() > MAX_UNSHARED_EXTENTS ? LONG_ENTRIES.intern(entry) : entry;
         CallOptions again = asOf;
         return Optional.of(new ContentReader(
-                entry,
+                opened,
                 inlineBytes,
                 new StoredReader(volume, entry.getVersion(), call.user(), directory, channels),
                 () -> locate(key, opened, version, again),

@@ -18,6 +18,7 @@ import io.moorage.client.transfer.ContentWriter;
 import io.moorage.client.transfer.ExtentJoiner;
 import io.moorage.client.transfer.StoredReader;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.MemoryLimit;
 import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.bulk.BulkChannel;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -51,12 +52,12 @@ public final class MoorageClient implements AutoCloseable {
      * Connects lazily.
      *
      * @param nodes host:port of the services of some or all storage nodes
-     * @param maxUploads bodies over 64 KiB that may be uploaded at once; each takes about 2 MiB of memory. Downloads
-     *     share 128 MiB
+     * @param maxUploads bodies over 64 KiB that may be uploaded at once, if the memory has room for them
      * @param identity certificate of this process, which the caller closes; null for nodes without TLS
      */
     public MoorageClient(List<String> nodes, int maxUploads, TlsIdentity identity) {
-        this(nodes, maxUploads, identity, (int) (ProcessSize.current().downloadBytes() / ReadBudget.PIECE_BYTES));
+        this(nodes, maxUploads, identity, (int)
+                Math.max(4, ProcessSize.current().bytes(MemoryLimit.READ_AHEAD) / ReadBudget.PIECE_BYTES));
     }
 
     /** Connects to nodes without TLS, which only run on a loopback address. */

@@ -1,5 +1,6 @@
 package io.moorage.client;
 
+import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.rpc.StoreMessages;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.StoreLimits;
@@ -73,7 +74,7 @@ final class UploadQuota {
         }
         try {
             admit(length);
-            return write.from(length < 0 ? new CountedBody(body) : body);
+            return write.from(length < 0 ? counted(body) : body);
         } catch (NoRoom refusal) {
             return settle(refusal, body);
         } catch (MoorageException e) {
@@ -163,7 +164,17 @@ final class UploadQuota {
                 && !key.contains(ABSENT);
     }
 
-    private final class CountedBody extends FilterInputStream {
+    private InputStream counted(InputStream body) {
+        return body instanceof BodyBuffer.BufferedSource ? new CountedBufferedBody(body) : new CountedBody(body);
+    }
+
+    private final class CountedBufferedBody extends CountedBody implements BodyBuffer.BufferedSource {
+        CountedBufferedBody(InputStream body) {
+            super(body);
+        }
+    }
+
+    private class CountedBody extends FilterInputStream {
         private long bytes;
 
         CountedBody(InputStream body) {

@@ -3,7 +3,6 @@ package io.moorage.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import java.io.IOException;
@@ -17,7 +16,7 @@ class CopiedRangeTest {
     private static final CallOptions CALL = CallOptions.DEFAULT.withDeadline(Duration.ofMillis(1));
 
     private final byte[] content = new byte[5 << 20];
-    private final SharedLimit buffers = new SharedLimit(2 << 20);
+    private final NamedLimit buffers = new NamedLimit(128 << 10, "too many copies");
     private boolean failsOnce;
 
     private final EntryReader reader = new EntryReader() {

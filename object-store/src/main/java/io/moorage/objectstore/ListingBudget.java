@@ -1,6 +1,8 @@
 package io.moorage.objectstore;
 
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.MemoryLimit;
+import io.moorage.protocol.ProcessSize;
 import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +30,7 @@ final class ListingBudget {
 
     /** A repository may have any number of files, so the heap limits their names. Its users hold each name twice. */
     ListingBudget(Function<String, ? extends RuntimeException> failure) {
-        this(failure, Runtime.getRuntime().maxMemory() / 2);
+        this(failure, ProcessSize.current().bytes(MemoryLimit.LISTED_NAMES));
     }
 
     ListingBudget(Function<String, ? extends RuntimeException> failure, long maxKeptBytes) {

@@ -87,7 +87,7 @@ public final class HeapTrimmer {
     private static void start(LongSupplier collections) {
         HeapTrimmer trimmer = new HeapTrimmer(
                 Runtime.getRuntime()::totalMemory,
-                Runtime.getRuntime().maxMemory(),
+                ProcessSize.maxHeapBytes(),
                 () -> ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO),
                 collections,
                 HeapTrimmer::collectHeap);

@@ -19,8 +19,8 @@ public final class ServerRuntime {
         System.getProperties().putIfAbsent("io.netty.jfr.enabled", "false");
         // The leak detector takes a stack trace for one buffer in a hundred, and wraps that buffer.
         System.getProperties().putIfAbsent("io.netty.leakDetection.level", "disabled");
-        Runtime runtime = Runtime.getRuntime();
-        coreProperties(runtime.availableProcessors(), runtime.maxMemory()).forEach(System.getProperties()::putIfAbsent);
+        coreProperties(Runtime.getRuntime().availableProcessors(), ProcessSize.maxHeapBytes())
+                .forEach(System.getProperties()::putIfAbsent);
         if (Boolean.getBoolean("moorage.trim-heap")) {
             HeapTrimmer.startForTightHeap();
         }

@@ -28,6 +28,7 @@ public final class SharedLimit {
     private final Map<String, Integer> takenByUser = new HashMap<>();
 
     private int taken;
+    private volatile int waiting;
 
     public SharedLimit(int limit) {
         this.limit = limit;
@@ -36,6 +37,11 @@ public final class SharedLimit {
     /** Returns how much all users together can have. */
     public static int withReserve(int limit) {
         return limit + Math.max(1, limit / 4);
+    }
+
+    /** Returns the limit that makes up a total together with its reserve. */
+    public static int withoutReserve(int total) {
+        return total / 5 * 4;
     }
 
     /** Whether a user who has {@code own} of a {@code total} may have one more. For callers that count by themselves. */
@@ -62,6 +68,7 @@ public final class SharedLimit {
         lock.lock();
         try {
             waiters.add(turn);
+            waiting = waiters.size();
             for (long leftNanos = wait.toNanos(); !take(user, amount, turn.equals(waiters.peek())); ) {
                 if (leftNanos <= 0) {
                     return false;
@@ -71,6 +78,7 @@ public final class SharedLimit {
             return true;
         } finally {
             waiters.remove(turn);
+            waiting = waiters.size();
             wakeAdmitted();
             lock.unlock();
         }
@@ -86,11 +94,16 @@ public final class SharedLimit {
         }
     }
 
-    /** Returns how many callers wait. */
+    /** Returns how many callers wait. Takes no lock. */
     public int waiting() {
+        return waiting;
+    }
+
+    /** Returns how much all users have. */
+    public int taken() {
         lock.lock();
         try {
-            return waiters.size();
+            return taken;
         } finally {
             lock.unlock();
         }

@@ -24,11 +24,6 @@ public final class WaitingAnswers {
     private final long maxBytes;
     private final AtomicLong bytes = new AtomicLong();
 
-    /** Takes its limit from the heap. */
-    public WaitingAnswers() {
-        this(ProcessSize.heldBytes(Runtime.getRuntime().maxMemory()) / 2);
-    }
-
     public WaitingAnswers(long maxBytes) {
         this.maxBytes = maxBytes;
     }

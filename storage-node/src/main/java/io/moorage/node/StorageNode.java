@@ -35,6 +35,7 @@ import io.moorage.node.service.NodeServiceImpl;
 import io.moorage.node.service.ReplicaServiceImpl;
 import io.moorage.node.service.StoreServiceImpl;
 import io.moorage.protocol.InProcess;
+import io.moorage.protocol.MemoryLimit;
 import io.moorage.protocol.OnDemandPool;
 import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.bulk.BulkServer;
@@ -77,11 +78,6 @@ public final class StorageNode implements AutoCloseable {
     private static final int MAX_MESSAGE_BYTES = 8 << 20;
     private static final int MAX_HEALTH_MESSAGE_BYTES = 1 << 10;
     private static final long TRANSFER_TIMEOUT_MS = 4000;
-    /** The {@link ValueCache} takes this fraction of the heap. */
-    private static final int VALUE_CACHE_DIVISOR = 32;
-
-    private static final long MAX_IN_PROCESS_VALUE_CACHE_BYTES = 8 << 20;
-
     private final StorageDirectory.Identity identity;
     private final RaftHost raft;
     private final NodeServiceImpl nodeService;
@@ -119,7 +115,7 @@ public final class StorageNode implements AutoCloseable {
                     pool("download", DownloadPool.MAX_DOWNLOADS, 16), () -> hasRoom(space), System::nanoTime);
             ReplicaResources resources = new ReplicaResources(
                     rocks,
-                    new ValueCache(valueCacheBytes(config)),
+                    new ValueCache(ProcessSize.current().bytes(MemoryLimit.VALUE_CACHE)),
                     new ExtentStore.Options(
                             config.extents().directWrites(),
                             config.extents().fileBytes(),
@@ -202,12 +198,6 @@ public final class StorageNode implements AutoCloseable {
             closeParts();
             throw e;
         }
-    }
-
-    /** The heap of a pod was chosen for the node, but that of {@code moorage serve} may be a part of a large machine. */
-    private static long valueCacheBytes(NodeConfig config) {
-        long bytes = Runtime.getRuntime().maxMemory() / VALUE_CACHE_DIVISOR;
-        return config.network().isInProcess() ? Math.min(bytes, MAX_IN_PROCESS_VALUE_CACHE_BYTES) : bytes;
     }
 
     /** A full disk has no room for missing extents. */

@@ -10,6 +10,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
+import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
@@ -37,6 +38,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -110,6 +114,24 @@ class FullDiskTest {
         for (int node = 0; node < 3; node++) {
             // Ratis may still have a log file open whose last write failed.
             run("umount", "--lazy", directory.resolve("node-" + node).toString());
+        }
+    }
+
+    @Test
+    void slowUploadsDoNotFillADiskByTheLengthsThatTheyAnnounce() throws Exception {
+        start("32MiB", 1);
+        ExecutorService clients = Executors.newCachedThreadPool();
+        try {
+            for (int i = 0; i < 8; i++) {
+                PausingBody body = new PausingBody(content(MIB), Map.of(1, 200, 200_000, PausingBody.UNTIL_RESUMED));
+                PutOptions options = PutOptions.of("film-" + i);
+                Future<?> unused = clients.submit(() -> volume.put(options, body, 1L << 30, PATIENT));
+                await().atMost(LIMIT).until(body::isWaiting);
+            }
+            put(volume, "photo", content(5_000_000), PATIENT);
+            assertThat(volume.stat("photo", PATIENT)).isPresent();
+        } finally {
+            clients.shutdownNow();
         }
     }
 

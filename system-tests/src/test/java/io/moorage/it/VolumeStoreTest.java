@@ -12,6 +12,7 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
+import io.moorage.client.NamedLimit;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.client.rpc.ReadBudget;
@@ -330,7 +331,7 @@ class VolumeStoreTest {
         ReadBudget budget = new ReadBudget(10);
 
         assertThat(IntStream.range(0, 8)
-                        .filter(attempt -> budget.takeSpare("ann"))
+                        .filter(attempt -> budget.takeSpare("ann") != null)
                         .count())
                 .isEqualTo(4);
         for (int download = 0; download < 4; download++) {
@@ -341,16 +342,16 @@ class VolumeStoreTest {
     @Test
     void onlyTheUserWhoExhaustsTheReadBudgetIsSlowedDown() throws Exception {
         ReadBudget budget = new ReadBudget(5);
-        for (int i = 0; i < 4; i++) {
+        NamedLimit.Held first = budget.take("ann", Duration.ofMillis(1));
+        for (int i = 0; i < 3; i++) {
             budget.take("ann", Duration.ofMillis(1));
         }
-        assertThat(budget.takeSpare("ann")).isFalse();
+        assertThat(budget.takeSpare("ann")).isNull();
         assertThatThrownBy(() -> budget.take("ann", Duration.ofMillis(10)))
                 .isInstanceOfSatisfying(
                         MoorageException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.ERROR_CODE_SLOW_DOWN));
-        budget.take("bob", Duration.ZERO);
-        budget.release("bob", 1);
-        budget.release("ann", 1);
+        budget.take("bob", Duration.ZERO).close();
+        first.close();
         budget.take("ann", Duration.ofMillis(1));
     }
 }

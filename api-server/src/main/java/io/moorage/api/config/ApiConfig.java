@@ -33,6 +33,7 @@ public record ApiConfig(
         Keys keys,
         CacheSettings cache) {
 
+    private static final ProcessSize ANY_SIZE = new ProcessSize(1, Long.MAX_VALUE, Long.MAX_VALUE, false);
     private static final String DNS_LABEL = "[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?";
     private static final String VOLUME = "(?!system$)" + DNS_LABEL;
 
@@ -109,14 +110,14 @@ public record ApiConfig(
     }
 
     /**
-     * @param concurrentRequests requests that run at once, per front end; others get 503; default 1024
-     * @param concurrentUploads uploads of more than 64 KiB at once; each takes about 2 MiB of memory; default {@link ProcessSize#uploads}
+     * @param concurrentRequests requests that run at once, per front end; others get 503; default {@link ProcessSize#requests}
+     * @param concurrentUploads uploads of more than 64 KiB at once; default {@link ProcessSize#uploads}
      * @param minBytesPerSecond an upload that is slower than this after 30 s is aborted; default 1024
      * @param idleSeconds a connection without traffic for this long is closed; default 30
      */
     public record Limits(int concurrentRequests, int concurrentUploads, int minBytesPerSecond, int idleSeconds) {
         public Limits {
-            concurrentRequests = concurrentRequests == 0 ? 1024 : concurrentRequests;
+            concurrentRequests = concurrentRequests == 0 ? ProcessSize.current().requests() : concurrentRequests;
             concurrentUploads = concurrentUploads == 0 ? ProcessSize.current().uploads() : concurrentUploads;
             minBytesPerSecond = minBytesPerSecond == 0 ? 1024 : minBytesPerSecond;
             idleSeconds = idleSeconds == 0 ? 30 : idleSeconds;
@@ -242,7 +243,7 @@ public record ApiConfig(
      * @throws ConfigException with every problem found
      */
     public static ApiConfig load(Path file, Map<String, String> environment) throws ConfigException {
-        return load(file, environment, Runtime.getRuntime().maxMemory());
+        return load(file, environment, ProcessSize.current());
     }
 
     /** Reads the keys for SSE-S3: those of the user, then the one that the operator puts beside the certificate. */
@@ -291,12 +292,12 @@ public record ApiConfig(
 
     /** Reads the configuration of a server in another process, whose cache need not fit into this heap. */
     public static ApiConfig loadOfOtherProcess(Path file) throws ConfigException {
-        return load(file, Map.of(), Long.MAX_VALUE);
+        return load(file, Map.of(), ANY_SIZE);
     }
 
-    private static ApiConfig load(Path file, Map<String, String> environment, long heapBytes) throws ConfigException {
+    private static ApiConfig load(Path file, Map<String, String> environment, ProcessSize size) throws ConfigException {
         ConfigSource settings = ConfigSource.read(file, environment);
-        ApiConfig config = build(settings, heapBytes);
+        ApiConfig config = build(settings, size);
         settings.check(false);
         return config;
     }
@@ -304,11 +305,11 @@ public record ApiConfig(
     /** Returns all keys with their defaults, ranges and descriptions, for the reference. */
     public static List<ConfigSource.Key> describeKeys() throws ConfigException {
         ConfigSource settings = ConfigSource.read(null, Map.of());
-        build(settings, Long.MAX_VALUE);
+        build(settings, ANY_SIZE);
         return settings.keys();
     }
 
-    private static ApiConfig build(ConfigSource settings, long heapBytes) {
+    private static ApiConfig build(ConfigSource settings, ProcessSize size) {
         ApiConfig defaults =
                 new ApiConfig(null, null, null, null, null, null, null, null, null, null, null, null, null, null);
         ApiConfig config = new ApiConfig(
@@ -379,7 +380,7 @@ public record ApiConfig(
                                 0,
                                 100_000,
                                 "Further requests get 503 with Retry-After, except for a reserve for users who"
-                                        + " run few."),
+                                        + " run few. The default follows the memory."),
                         number(
                                 settings,
                                 "limits.concurrent-uploads",
@@ -387,7 +388,7 @@ public record ApiConfig(
                                 0,
                                 10_000,
                                 "Further uploads wait, and get 503 at their deadline. They have the same reserve"
-                                        + " as requests."),
+                                        + " as requests. The default follows the memory."),
                         number(
                                 settings,
                                 "limits.min-bytes-per-second",
@@ -429,7 +430,7 @@ public record ApiConfig(
                         "kv.default-volume",
                         defaults.keys().defaultVolume(),
                         "Volume of /submit and the other routes that name none.")),
-                CacheConfig.read(settings, heapBytes));
+                CacheConfig.read(settings, size));
         if (!Log.LEVELS.contains(config.log().level())) {
             settings.addProblem("log.level '" + config.log().level() + "' must be ERROR, WARN, INFO or DEBUG");
         }

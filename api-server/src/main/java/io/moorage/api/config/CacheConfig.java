@@ -2,6 +2,8 @@ package io.moorage.api.config;
 
 import io.moorage.client.cache.CacheSettings;
 import io.moorage.protocol.ByteSize;
+import io.moorage.protocol.MemoryLimit;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.config.ConfigSource;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,10 +16,10 @@ final class CacheConfig {
 
     private CacheConfig() {}
 
-    /** @param heapBytes the most that the heap can grow to */
-    static CacheSettings read(ConfigSource source, long heapBytes) {
+    static CacheSettings read(ConfigSource source, ProcessSize size) {
+        long heapBytes = size.heapBytes();
         // Whole mebibytes, for the log and for messages.
-        long quarter = Math.max(CacheSettings.MIN_BYTES, (heapBytes / 4) >> 20 << 20);
+        long quarter = Math.max(CacheSettings.MIN_BYTES, size.bytes(MemoryLimit.CACHE) >> 20 << 20);
         String directory = source.path(
                 "cache.directory", "", "Directory of the cache's disk tier. Set it together with cache.disk-size.");
         CacheSettings cache = new CacheSettings(

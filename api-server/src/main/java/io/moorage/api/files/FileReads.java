@@ -101,10 +101,7 @@ public final class FileReads {
             context.status(206);
             context.header("Content-Range", part.contentRange(size));
         });
-        context.res().setContentLengthLong(length);
-        OutputStream out = exchange.responseStream(length);
-        reader.transferTo(offset, length, out);
-        out.flush();
+        exchange.download(reader, offset, length);
     }
 
     /** Evaluates the request's conditions. If they forbid to send the content, the response is complete. */

@@ -64,7 +64,7 @@ public final class MountsApi {
         InputStream body = exchange.bodyStream();
         MountRequest request = MountRequest.getDefaultInstance();
         try {
-            request = parse(body);
+            request = parse(exchange.counted(body, StoreLimits.MAX_MOUNT_REQUEST_BYTES));
         } finally {
             exchange.chargeSender(request.hasRenewSession());
         }
@@ -190,10 +190,11 @@ public final class MountsApi {
 
         private void read(VolumeMounts mounts) throws IOException {
             VolumeMounts.RangeRead range = mounts.read(request, holder());
-            long length = range.response().getLength();
-            OutputStream out = respond(exchange, range.response(), length);
-            range.bytes().transferTo(0, length, out);
-            out.flush();
+            ByteArrayOutputStream prefix = new ByteArrayOutputStream();
+            range.response().writeDelimitedTo(prefix);
+            exchange.context().contentType("application/x-protobuf");
+            exchange.download(
+                    prefix.toByteArray(), range.bytes(), 0, range.response().getLength());
         }
 
         /** A file whose bytes cannot be read still has a name. Its reader gets the error. */

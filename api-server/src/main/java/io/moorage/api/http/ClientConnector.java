@@ -36,40 +36,8 @@ final class ClientConnector extends ServerConnector {
 
     @Override
     protected SocketChannelEndPoint newEndPoint(SocketChannel channel, ManagedSelector selector, SelectionKey key) {
-        SocketChannelEndPoint socket = new SlowReaderEndPoint(channel, selector, key, getScheduler());
+        SocketChannelEndPoint socket = new ClientSocket(channel, selector, key, getScheduler());
         socket.setIdleTimeout(getIdleTimeout());
         return socket;
-    }
-
-    /**
-     * Distinguishes a slow reader from an idle one. Buffers hide a reader's progress in two ways:
-     *
-     * <ul>
-     *   <li>Linux reports a socket as writable only when a third of its buffer is free, but accepts bytes sooner. So the check for
-     *       idleness first retries the blocked write.
-     *   <li>The client's kernel and proxies also ask for more only when much of their buffers is free. They hold no more than was sent,
-     *       so a blocked write may wait longer on a connection that has sent more.
-     * </ul>
-     */
-    private static final class SlowReaderEndPoint extends SocketChannelEndPoint {
-        private static final long SENT_BYTES_PER_TIMEOUT = 2 << 20;
-        private static final long MAX_TIMEOUTS = 10;
-
-        SlowReaderEndPoint(SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler) {
-            super(channel, selector, key, scheduler);
-        }
-
-        /** Returns the milliseconds until the next check. */
-        @Override
-        protected long checkIdleTimeout() {
-            if (getWriteFlusher().isPending()) {
-                getWriteFlusher().completeWrite();
-                long timeouts = Math.min(MAX_TIMEOUTS, 1 + getConnection().getBytesOut() / SENT_BYTES_PER_TIMEOUT);
-                if (getIdleFor() < timeouts * getIdleTimeout()) {
-                    return getIdleTimeout();
-                }
-            }
-            return super.checkIdleTimeout();
-        }
     }
 }

@@ -1,42 +1,32 @@
 package io.moorage.api.http;
 
-import io.moorage.protocol.ProcessSize;
-import io.moorage.protocol.SharedLimit;
+import io.moorage.client.NamedLimit;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /** What one request has taken from a limit of memory that all requests share. For one thread. */
 @NullMarked
 final class HeldMemory {
-    private final SharedLimit sharedKib;
-    private @Nullable String owner;
-    private int kib;
+    private final NamedLimit limit;
+    private final List<NamedLimit.Held> parts = new ArrayList<>(0);
+    private long heldBytes;
 
-    HeldMemory(SharedLimit sharedKib) {
-        this.sharedKib = sharedKib;
+    HeldMemory(NamedLimit limit) {
+        this.limit = limit;
     }
 
-    /** Returns a limit of about a sixth of the heap. */
-    static SharedLimit newLimit() {
-        return new SharedLimit(ProcessSize.heldBytes(Runtime.getRuntime().maxMemory()) / 1024);
-    }
-
-    /** Returns false if too much is in use. All of it counts for the client of the first call. */
-    boolean growTo(long bytes, String client) {
-        int more = (int) ((bytes + 1023) / 1024) - kib;
+    /** Makes the request hold at least so many bytes, or the whole limit. Throws SLOW_DOWN if they are not free within the wait. */
+    void growTo(long bytes, String client, Duration wait) {
+        long more = limit.counted(bytes) - heldBytes;
         if (more > 0) {
-            owner = owner == null ? client : owner;
-            if (!sharedKib.tryAcquire(owner, more)) {
-                return false;
-            }
-            kib += more;
+            parts.add(limit.take(client, more, wait));
+            heldBytes += more;
         }
-        return true;
     }
 
     void release() {
-        if (owner != null) {
-            sharedKib.release(owner, kib);
-        }
+        parts.forEach(NamedLimit.Held::close);
     }
 }

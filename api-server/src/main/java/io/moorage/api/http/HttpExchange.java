@@ -8,6 +8,8 @@ import io.moorage.api.limits.RequestAllowance;
 import io.moorage.api.limits.TrafficMeter;
 import io.moorage.api.security.Authorizer;
 import io.moorage.client.CallOptions;
+import io.moorage.client.EntryReader;
+import io.moorage.client.MoorageException;
 import io.moorage.protocol.DurationText;
 import io.moorage.protocol.config.Documents;
 import io.moorage.protocol.config.WholeNumbers;
@@ -39,9 +41,11 @@ public final class HttpExchange {
     private static final List<String> STATE_PARAMETERS = List.of("snapshot", "at", "asOf");
     /** The answer to a write is not paced up to this size, like headers. */
     private static final int FREE_ANSWER_BYTES = 1024;
-    /** The limit of running requests bounds the memory of answers up to this size. */
-    private static final int UNRESERVED_ANSWER_BYTES = 64 << 10;
-    /** A longer answer counts as this much, so that it fits into the smallest limit. */
+    /** The limit of running requests covers a body of up to this length. */
+    private static final int FREE_BODY_BYTES = 8 << 10;
+    /** A body in memory also has a parsed form, and becomes a command. */
+    private static final int COPIES_OF_BODY = 3;
+    /** A longer answer is not kept as text; see {@link JsonAnswer}. */
     private static final int MAX_RESERVED_ANSWER_BYTES = 4 << 20;
 
     private static final int MAX_JSON_BYTES = 64 * 1024;
@@ -81,8 +85,8 @@ public final class HttpExchange {
         this.allowance = allowance;
         this.context = context;
         this.requestId = requestId;
-        this.written = new HeldMemory(pipeline.writtenKib);
-        this.read = new HeldMemory(pipeline.readKib);
+        this.written = new HeldMemory(pipeline.memory.bodies);
+        this.read = new HeldMemory(pipeline.memory.answers);
         this.operation = operation;
         this.pipeline = pipeline;
         this.audit = new AuditDetails(!READING_METHODS.contains(context.req().getMethod()));
@@ -251,14 +255,29 @@ public final class HttpExchange {
     }
 
     /**
-     * The body of the response, at the pace of the rate limits. Handlers must not write to the servlet's stream themselves.
+     * The body of the response, at the pace of the rate limits. Handlers must not write to the servlet's stream themselves. A write blocks
+     * until the client has taken it, so the bytes of an entry go through {@link #download}.
      *
      * @param length or {@link RequestAllowance#UNKNOWN_LENGTH}
      * @throws LimitExceededException if too many transfers wait
      */
     public OutputStream responseStream(long length) throws IOException {
         allowance.beginResponse(length, isGet());
-        return allowance.pace(ResponseBody.of(context));
+        return allowance.pace(context.res().getOutputStream());
+    }
+
+    /** Answers with a range of an entry, and sets the Content-Length; see {@link Download}. */
+    public void download(EntryReader reader, long offset, long length) throws IOException {
+        download(new byte[0], reader, offset, length);
+    }
+
+    /** Like {@link #download(EntryReader, long, long)}, for a body that begins with a few other bytes. */
+    public void download(byte[] prefix, EntryReader reader, long offset, long length) throws IOException {
+        String user = authorizer.principal().name();
+        try (RequestMemory.Release entry = pipeline.memory.holdEntry(reader.entry(), user)) {
+            allowance.beginResponse(length, isGet());
+            new Download(pipeline.memory.downloads, allowance, user, reader, offset, length).send(context, prefix);
+        }
     }
 
     /**
@@ -275,7 +294,7 @@ public final class HttpExchange {
         if (isGet() && slotOwner != null) {
             reserveAnswerToRead(length);
         }
-        if (allowance.beginResponse(length, isGet()) && length <= Listener.BUFFER_BYTES) {
+        if (allowance.beginResponse(length, isGet()) && length <= RequestMemory.FREE_ANSWER_BYTES) {
             allowance.moved((int) length);
         } else {
             context.res().setContentLengthLong(length);
@@ -321,34 +340,44 @@ public final class HttpExchange {
     }
 
     /**
-     * Reads a body that a handler needs as a whole. The bodies of all running requests together take at most a sixth of the heap.
-     * Only bytes that have arrived count, so that slow senders cannot occupy the memory.
+     * Reads a body that a handler needs as a whole; see {@link #counted}.
      *
      * @param body this request's, perhaps decoded
      * @return more than {@code maxBytes} bytes if the body is longer
-     * @throws HttpError 503 if too much memory is in use
      */
     public byte[] readWhole(InputStream body, int maxBytes) throws IOException {
-        return new BufferedBodyStream(body).readNBytes(maxBytes + 1);
+        return counted(body, maxBytes).readNBytes(maxBytes + 1);
     }
 
-    /** Takes memory for the answer to a request that has had no effect. @throws HttpError 503 if too much is in use */
+    /**
+     * Returns a stream for a body, or for its beginning, that will stay in memory. Once 8 KiB have arrived, the stream waits in line for the
+     * memory of the announced length, or else of the longest one. A body that has got that memory is not refused for load afterwards. Reading throws SLOW_DOWN if no
+     * memory is free until the default deadline.
+     */
+    public InputStream counted(InputStream body, int maxBytes) {
+        return new BufferedBodyStream(body, maxBytes);
+    }
+
+    /** Takes memory for the answer to a request that has had no effect. @throws MoorageException SLOW_DOWN if too much is in use */
     public void reserveAnswerToRead(long bytes) {
-        if (!reserveAnswer(read, bytes)) {
-            throw pipeline.buffersFull();
-        }
+        reserveAnswer(read, bytes);
     }
 
     /** Takes memory for the answer to a write, which may use that of the body. Returns false if too much is in use. */
     public boolean reserveAnswerToWrite(long bytes) {
-        return reserveAnswer(written, bytes);
+        try {
+            reserveAnswer(written, bytes);
+            return true;
+        } catch (MoorageException e) {
+            return false;
+        }
     }
 
-    private boolean reserveAnswer(HeldMemory memory, long bytes) {
-        return bytes <= UNRESERVED_ANSWER_BYTES
-                || memory.growTo(
-                        Math.min(bytes - UNRESERVED_ANSWER_BYTES, MAX_RESERVED_ANSWER_BYTES),
-                        authorizer.principal().name());
+    private void reserveAnswer(HeldMemory memory, long bytes) {
+        memory.growTo(
+                Math.min(bytes - RequestMemory.FREE_ANSWER_BYTES, MAX_RESERVED_ANSWER_BYTES),
+                authorizer.principal().name(),
+                Duration.ZERO);
     }
 
     /** Returns the memory that this request has taken to the pipeline. */
@@ -507,7 +536,7 @@ public final class HttpExchange {
 
     private byte[] json() throws IOException {
         requireJson();
-        byte[] bytes = bodyStream().readNBytes(MAX_JSON_BYTES + 1);
+        byte[] bytes = readWhole(bodyStream(), MAX_JSON_BYTES);
         if (bytes.length > MAX_JSON_BYTES) {
             throw new Problem(413, "too-large", "a JSON body has at most " + MAX_JSON_BYTES + " bytes");
         }
@@ -584,20 +613,22 @@ public final class HttpExchange {
         answer.kept().ifPresentOrElse(context::result, () -> longAnswer = answer);
     }
 
-    /** A body that is read into memory. It reserves that memory in the pipeline as its bytes arrive. */
     private final class BufferedBodyStream extends FilterInputStream {
+        private final int maxBytes;
         private long bytes;
 
-        BufferedBodyStream(InputStream body) {
+        BufferedBodyStream(InputStream body, int maxBytes) {
             super(body);
+            this.maxBytes = maxBytes;
         }
 
         @Override
         public int read(byte[] target, int offset, int length) throws IOException {
             int n = in.read(target, offset, length);
             bytes += Math.max(0, n);
-            if (!written.growTo(bytes, authorizer.principal().name())) {
-                throw pipeline.buffersFull();
+            if (bytes > FREE_BODY_BYTES) {
+                long expected = bodyLength() < 0 ? maxBytes : Math.min(maxBytes, bodyLength());
+                written.growTo(COPIES_OF_BODY * expected, authorizer.principal().name(), CallOptions.DEFAULT_DEADLINE);
             }
             return n;
         }

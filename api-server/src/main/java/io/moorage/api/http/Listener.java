@@ -50,7 +50,8 @@ public final class Listener {
     /** Additional room for a token of 20,000 characters, in Authorization or in the query of an STS request. */
     private static final int MAX_TOKEN_BYTES = 24 * 1024;
 
-    static final int BUFFER_BYTES = 64 * 1024;
+    private static final int OUTPUT_BUFFER_BYTES = 64 * 1024;
+    private static final int INPUT_BUFFER_BYTES = 16 * 1024;
 
     /** Of a pool of platform threads, which starts them only when they are needed. */
     private static final int MIN_POOL_SIZE = 400;
@@ -163,15 +164,14 @@ public final class Listener {
         http.addCustomizer((request, responseHeaders) -> checkHeaderSize(request));
         http.setSendServerVersion(false);
         http.setSendDateHeader(true);
-        http.setOutputBufferSize(BUFFER_BYTES);
+        http.setOutputBufferSize(OUTPUT_BUFFER_BYTES);
         // The cache takes 100 KiB for each connection, and signatures, which never repeat, would keep refilling it.
         http.setHeaderCacheSize(0);
         // Otherwise Jetty replaces known Content-Types by its own spelling, which breaks S3 signatures.
         http.setHeaderCacheCaseSensitive(true);
         HttpConnectionFactory factory = new HttpConnectionFactory(http);
-        // The default of 8 KiB needs eight times as many system calls for large bodies. Idle connections have no
-        // buffer.
-        factory.setInputBufferSize(64 * 1024);
+        // Each upload that waits for memory keeps such a buffer. A shorter one needs more system calls.
+        factory.setInputBufferSize(INPUT_BUFFER_BYTES);
         ServerConnector connector = tls == null
                 ? new ClientConnector(jetty, factory)
                 : new ClientConnector(jetty, tls(tls, false, http), factory);

@@ -17,7 +17,6 @@ import io.moorage.api.limits.TrafficMeter;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.Overload;
 import io.moorage.protocol.Reasons;
-import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.v1.ErrorCode;
 import jakarta.servlet.http.HttpServletRequest;
 import java.io.IOException;
@@ -95,8 +94,6 @@ public final class RequestPipeline {
         enum Failure {
             /** As many requests are running as {@code limits.concurrent-requests} allows. */
             OVERLOADED,
-            /** The memory for buffered request bodies is used up. */
-            BUFFERS_FULL,
             /** The body arrives more slowly than {@code limits.min-bytes-per-second}. */
             BODY_TOO_SLOW,
             /** The body ended before its announced length, or the connection broke. */
@@ -138,11 +135,7 @@ public final class RequestPipeline {
     private final AtomicBoolean accessLog;
     private final RequestSlots slots;
     private final RateLimiter limiter;
-    /** For bodies in memory, and for long answers to writes. */
-    final SharedLimit writtenKib = HeldMemory.newLimit();
-    /** For long answers to reads. It is separate, so that slow readers cannot fail a write. */
-    final SharedLimit readKib = HeldMemory.newLimit();
-
+    final RequestMemory memory;
     final int minBytesPerSecond;
     final ClientAddresses clients;
     private final BrowserGuard browsers;
@@ -159,12 +152,14 @@ public final class RequestPipeline {
             AtomicBoolean accessLog,
             AuditLog audit,
             RateLimiter limiter,
-            ClientAddresses clients) {
+            ClientAddresses clients,
+            RequestMemory memory) {
+        this.memory = memory;
         this.frontEnd = frontEnd;
         this.metrics = metrics;
         this.accessLog = accessLog;
         this.audit = audit;
-        this.slots = new RequestSlots(config.limits().concurrentRequests());
+        this.slots = new RequestSlots(config.limits().concurrentRequests(), memory.slots);
         this.limiter = limiter;
         this.minBytesPerSecond = config.limits().minBytesPerSecond();
         this.clients = clients;
@@ -302,10 +297,6 @@ public final class RequestPipeline {
         return frontEnd.error(FrontEnd.Failure.OVERLOADED).header("Retry-After", "1");
     }
 
-    HttpError buffersFull() {
-        return frontEnd.error(FrontEnd.Failure.BUFFERS_FULL).header("Retry-After", "1");
-    }
-
     private HttpError otherError(HttpExchange exchange, Throwable failure) {
         Optional<Throwable> allocation = Overload.failedAllocation(failure);
         if (allocation.isPresent()) {
@@ -353,7 +344,10 @@ public final class RequestPipeline {
     private static void answer(HttpExchange exchange, HttpError error) {
         Context context = exchange.context();
         if (context.res().isCommitted()) {
-            LOG.warn("the answer to {} was cut short: {}", exchange.operation(), error.getMessage());
+            LOG.warn(
+                    "the answer to {} was cut short: {}",
+                    exchange.operation(),
+                    error.status() == 408 ? "the client has stalled" : error.getMessage());
             exchange.setCutShort(error.status());
             closeConnection(context);
             return;

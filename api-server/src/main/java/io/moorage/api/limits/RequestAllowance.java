@@ -258,8 +258,14 @@ public final class RequestAllowance {
         };
     }
 
-    private int await(int wanted) {
+    /** Waits until some bytes of a body may move, and returns how many of the wanted ones. The caller reports them by {@link #moved}. */
+    public int await(int wanted) {
         return volumes.isEmpty() ? wanted : pacer.await(wanted);
+    }
+
+    /** Whether the next {@link #await} may sleep. */
+    public boolean mustWait() {
+        return pacer.isTurnOver();
     }
 
     /** Counts the bytes as read, although the request has a body. */

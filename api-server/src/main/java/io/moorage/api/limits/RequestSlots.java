@@ -2,6 +2,7 @@ package io.moorage.api.limits;
 
 import io.moorage.protocol.SharedLimit;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Bounds the requests that run at once by a {@link SharedLimit}, so that no client can lock out the others.
@@ -13,16 +14,23 @@ import org.jspecify.annotations.NullMarked;
 public final class RequestSlots {
     private final int limit;
     private final SharedLimit claimed;
+    private final @Nullable RequestSlots shared;
     private int entered;
 
     public RequestSlots(int limit) {
+        this(limit, null);
+    }
+
+    /** Creates slots of which each also occupies one of the {@code shared} ones. */
+    public RequestSlots(int limit, @Nullable RequestSlots shared) {
         this.limit = limit;
         this.claimed = new SharedLimit(limit);
+        this.shared = shared;
     }
 
     /** Admits a request of an unknown client. If it returns true, the caller must {@link #leave}. */
     public synchronized boolean enter() {
-        if (entered == SharedLimit.withReserve(limit)) {
+        if (entered == SharedLimit.withReserve(limit) || (shared != null && !shared.enter())) {
             return false;
         }
         entered++;
@@ -31,19 +39,32 @@ public final class RequestSlots {
 
     public synchronized void leave() {
         entered--;
+        if (shared != null) {
+            shared.leave();
+        }
     }
 
     /** Decides whether a request that has entered may stay. If it returns true, the caller must {@link #release} the slot. */
     public boolean claim(String client) {
-        return claimed.tryAcquire(client, 1);
+        if (!claimed.tryAcquire(client, 1)) {
+            return false;
+        }
+        if (shared != null && !shared.claim(client)) {
+            claimed.release(client, 1);
+            return false;
+        }
+        return true;
     }
 
     public void release(String client) {
         claimed.release(client, 1);
+        if (shared != null) {
+            shared.release(client);
+        }
     }
 
     /** Ordinary slots that are free. */
     public synchronized int free() {
-        return Math.max(0, limit - entered);
+        return Math.min(Math.max(0, limit - entered), shared == null ? limit : shared.free());
     }
 }

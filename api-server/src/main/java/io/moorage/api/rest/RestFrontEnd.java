@@ -219,9 +219,6 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
         return switch (failure) {
             case OVERLOADED ->
                 new Problem(503, "slow-down", "this server already runs limits.concurrent-requests requests; retry");
-            case BUFFERS_FULL ->
-                new Problem(
-                        503, "slow-down", "the bodies and answers of other requests fill this server's memory; retry");
             case BODY_TOO_SLOW -> new Problem(408, "timeout", "the body came too slowly; nothing was stored");
             case BODY_INCOMPLETE ->
                 new Problem(400, "length-mismatch", "the body ended before it was complete; nothing was stored");

@@ -14,6 +14,7 @@ import io.moorage.api.http.AuditLog;
 import io.moorage.api.http.ClientAddresses;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.InternalRequest;
+import io.moorage.api.http.RequestMemory;
 import io.moorage.api.http.RequestPipeline;
 import io.moorage.api.limits.RateLimiter;
 import io.moorage.api.s3.S3Routes.Route;
@@ -91,7 +92,8 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
             AtomicBoolean accessLog,
             AuditLog audit,
             RateLimiter limiter,
-            ClientAddresses clients) {
+            ClientAddresses clients,
+            RequestMemory memory) {
         this.routes = routes;
         this.signatures = signatures;
         this.registry = registry;
@@ -101,7 +103,7 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
         this.sts = sts;
         this.domains = config.s3().domains();
         this.restPort = config.server().port();
-        this.pipeline = new RequestPipeline(this, config, metrics, accessLog, audit, limiter, clients);
+        this.pipeline = new RequestPipeline(this, config, metrics, accessLog, audit, limiter, clients, memory);
     }
 
     /** Serves S3 below a path of a server. @param mount such as "/s3"; empty: the root */
@@ -197,14 +199,12 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
 
     @Override
     public HttpError error(Failure failure) {
-        return new S3Exception(
-                switch (failure) {
-                    case OVERLOADED, BUFFERS_FULL -> S3ErrorCode.SLOW_DOWN;
-                    case BODY_TOO_SLOW -> S3ErrorCode.REQUEST_TIMEOUT;
-                    case BODY_INCOMPLETE -> S3ErrorCode.INCOMPLETE_BODY;
-
-                    case BUG -> S3ErrorCode.INTERNAL_ERROR;
-                });
+        return switch (failure) {
+            case OVERLOADED -> S3Exception.slowDown("this server already runs limits.concurrent-requests requests");
+            case BODY_TOO_SLOW -> new S3Exception(S3ErrorCode.REQUEST_TIMEOUT);
+            case BODY_INCOMPLETE -> new S3Exception(S3ErrorCode.INCOMPLETE_BODY);
+            case BUG -> new S3Exception(S3ErrorCode.INTERNAL_ERROR);
+        };
     }
 
     @Override
@@ -214,7 +214,7 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
 
     @Override
     public HttpError rateLimited(String message) {
-        return new S3Exception(S3ErrorCode.SLOW_DOWN, "Please reduce your request rate: " + message + ".");
+        return S3Exception.slowDown(message);
     }
 
     @Override

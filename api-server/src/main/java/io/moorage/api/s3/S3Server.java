@@ -11,6 +11,7 @@ import io.moorage.api.feed.Notifications;
 import io.moorage.api.http.AuditLog;
 import io.moorage.api.http.ClientAddresses;
 import io.moorage.api.http.Listener;
+import io.moorage.api.http.RequestMemory;
 import io.moorage.api.limits.RateLimiter;
 import io.moorage.api.s3.auth.S3Signatures;
 import io.moorage.api.s3.auth.SignatureV4Verifier;
@@ -65,7 +66,8 @@ public final class S3Server implements AutoCloseable {
             AtomicBoolean accessLog,
             AuditLog audit,
             RateLimiter limiter,
-            ClientAddresses clients) {
+            ClientAddresses clients,
+            RequestMemory memory) {
         Authorization authorization = new Authorization(registry);
         clusterKeys = Suppliers.memoize(config::readEncryptionKeys);
         ObjectEncryption encryption = new ObjectEncryption(() -> clusterKeys.get());
@@ -103,7 +105,8 @@ public final class S3Server implements AutoCloseable {
                 accessLog,
                 audit,
                 limiter,
-                clients);
+                clients,
+                memory);
         server = config.s3().port() < 0
                 ? null
                 : Listener.create(

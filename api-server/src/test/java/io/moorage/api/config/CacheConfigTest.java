@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.moorage.client.cache.CacheSettings;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.config.ConfigSource;
 import java.nio.file.Files;
@@ -56,7 +57,7 @@ class CacheConfigTest {
     private CacheSettings read(String section, long heapMiB) throws Exception {
         ConfigSource source =
                 ConfigSource.read(Files.writeString(directory.resolve("api.yaml"), "cache: " + section), Map.of());
-        CacheSettings settings = CacheConfig.read(source, heapMiB * MIB);
+        CacheSettings settings = CacheConfig.read(source, new ProcessSize(2, heapMiB * MIB, 0, false));
         source.check(false);
         return settings;
     }

@@ -13,12 +13,14 @@ import io.moorage.testkit.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -154,9 +156,11 @@ class ConnectionsTest {
     }
 
     private void sendLarge(Context context) {
-        context.res().setContentLength(LENGTH);
         try {
-            ResponseBody.of(context).write(new byte[LENGTH]);
+            ResponseWriter writer = Objects.requireNonNull(ResponseWriter.of(context, new byte[0], LENGTH));
+            for (ByteBuffer body = ByteBuffer.allocate(LENGTH); body.hasRemaining(); writer.await()) {
+                writer.offer(body);
+            }
             hasSentAll.complete(true);
         } catch (IOException e) {
             hasSentAll.complete(false);

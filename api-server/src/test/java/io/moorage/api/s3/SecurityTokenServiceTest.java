@@ -9,6 +9,7 @@ import io.moorage.api.config.ApiConfig;
 import io.moorage.api.http.AuditLog;
 import io.moorage.api.http.ClientAddresses;
 import io.moorage.api.http.Listener;
+import io.moorage.api.http.RequestMemory;
 import io.moorage.api.limits.RateLimiter;
 import io.moorage.api.s3.auth.S3Signatures;
 import io.moorage.api.s3.auth.SignatureV4Verifier;
@@ -102,7 +103,8 @@ class SecurityTokenServiceTest {
                 new AtomicBoolean(),
                 new AuditLog(config.audit(), volume -> false, key -> ""),
                 new RateLimiter(user -> RateLimits.NONE, volume -> RateLimits.NONE, new SimpleMeterRegistry()),
-                new ClientAddresses(List.of(), InstantSource.system()));
+                new ClientAddresses(List.of(), InstantSource.system()),
+                new RequestMemory(config.limits()));
         return Listener.create(config, "127.0.0.1", port, null, javalin -> {
             frontEnd.register(javalin, "/s3");
             frontEnd.register(javalin, "");

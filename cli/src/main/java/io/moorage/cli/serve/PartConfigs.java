@@ -4,14 +4,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.cli.cluster.LocalCluster;
-import io.moorage.client.cache.CacheSettings;
-import io.moorage.client.rpc.ReadBudget;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec;
 import io.moorage.crds.StorageNodes;
 import io.moorage.node.config.NodeConfig;
 import io.moorage.operator.cluster.resources.ClusterResources;
 import io.moorage.protocol.InProcess;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.config.ConfigSource;
 import java.nio.file.Path;
@@ -29,9 +28,6 @@ import java.util.stream.Stream;
 final class PartConfigs {
     private static final long MIB = 1 << 20;
 
-    /** A larger heap gives no part more memory than it has in a cluster. */
-    private static final long HEAP_BYTES = Math.min(Runtime.getRuntime().maxMemory(), 512 * MIB);
-
     /** Variables that {@link ServeSettings} reads under the names that the API server has for them. */
     private static final Set<String> SHARED_VARIABLES = Set.of("MOORAGE_S3_PORT", "MOORAGE_TLS_DIRECTORY");
 
@@ -41,11 +37,6 @@ final class PartConfigs {
     PartConfigs(ServeSettings settings, Supplier<KubernetesSerialization> json) {
         this.settings = settings;
         this.json = json;
-    }
-
-    /** Memory that all downloads share, in pieces of {@link ReadBudget#PIECE_BYTES}. */
-    static int readPieces() {
-        return (int) Math.max(4, HEAP_BYTES / 4 / ReadBudget.PIECE_BYTES);
     }
 
     StorageClusterSpec spec(ObjectNode cluster) {
@@ -58,16 +49,13 @@ final class PartConfigs {
 
     /** @param config spec.config */
     NodeConfig ofNode(Map<String, String> config) throws ConfigException {
+        long databaseBytes = ProcessSize.current().databaseBytesOfServe();
         Map<String, String> defaults = Map.of(
                 // RocksDB never returns these, and the page cache has its files too.
                 "memory.block-cache-bytes",
-                Long.toString(Math.min(16 * MIB, HEAP_BYTES / 16)),
+                Long.toString(Math.min(16 * MIB, databaseBytes)),
                 "memory.write-buffer-bytes",
-                Long.toString(Math.max(4 * MIB, HEAP_BYTES / 16)),
-                "raft.log-segment-bytes",
-                Long.toString(NodeConfig.Raft.defaultSegmentBytes(HEAP_BYTES)),
-                "raft.max-queued-bytes",
-                Long.toString(HEAP_BYTES / 16));
+                Long.toString(Math.max(4 * MIB, databaseBytes)));
         Map<String, String> dictated = Map.of(
                 "node.name", StorageNodes.node(LocalCluster.NAME, 0),
                 "storage.directory", ServeDirectory.node(settings.directory()).toString(),
@@ -92,8 +80,6 @@ final class PartConfigs {
                 (key, inPod) -> settings.directory().resolve("tmp/cache").toString());
         Map<String, String> defaults = Map.of(
                 "server.shutdown-seconds", "2",
-                "limits.concurrent-uploads", Long.toString(Math.max(4, HEAP_BYTES / 8 / MIB)),
-                "cache.memory-size", Long.toString(Math.max(CacheSettings.MIN_BYTES, HEAP_BYTES / 8)),
                 "audit.file", settings.directory().resolve("run/audit.log").toString(),
                 "s3.encryption-keys-file",
                         SecretFiles.encryptionDirectory(settings.directory())

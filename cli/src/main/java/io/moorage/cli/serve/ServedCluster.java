@@ -34,6 +34,7 @@ import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.HeapTrimmer;
 import io.moorage.protocol.InProcess;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.ServerRuntime;
 import io.moorage.protocol.config.ConfigException;
@@ -138,6 +139,7 @@ public final class ServedCluster {
             throws IOException, InterruptedException {
         ServeLogging.install();
         ServerRuntime.configure();
+        ProcessSize.shareAmongAllPrograms();
         RuledProxySelector.install(ProxyRules.OF_PROCESS);
         ServeSettings settings = ServeSettings.parse(directory, options, session.environment());
         settings.warnings().forEach(session::warn);
@@ -202,8 +204,8 @@ public final class ServedCluster {
             ((ch.qos.logback.classic.Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME))
                     .setLevel(Level.toLevel(config.log().level()));
             AuditLog.configure(config.audit());
-            MoorageClient nodes = new MoorageClient(
-                    List.of(InProcess.NODE), config.limits().concurrentUploads(), null, PartConfigs.readPieces());
+            MoorageClient nodes =
+                    new MoorageClient(List.of(InProcess.NODE), config.limits().concurrentUploads());
             nodes.setClusterKeys(this::encryptionKeys);
             if (!configs.namesCache(configs.spec(stored))) {
                 nodes.cacheOnlyColdExtents();

@@ -1,15 +1,23 @@
 package io.moorage.client.form;
 
 import io.moorage.client.BodyLengthException;
+import io.moorage.protocol.StoreLimits;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The next bytes of a body. Checks its announced length. Reads one byte more than it is asked for, because the last frame of an extent
  * must know that it is the last. Not thread-safe.
  */
 public final class BodyBuffer {
+    /** A body that holds up to one block of its own while it waits for its source. */
+    public interface BufferedSource {}
+
+    /** A quick body delivers a piece within this time. */
+    private static final long PIECE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final InputStream body;
     private final long announced;
     private byte[] bytes = new byte[0];
@@ -17,6 +25,7 @@ public final class BodyBuffer {
     private int end;
     private long consumed;
     private boolean hasEnded;
+    private boolean isQuick = true;
 
     /** @param announced length, or -1 if unknown */
     public BodyBuffer(InputStream body, long announced) {
@@ -32,12 +41,12 @@ public final class BodyBuffer {
     public int fill(int wanted) throws IOException {
         int needed = (int) Math.min(wanted, remaining()) + 1;
         if (!hasEnded && end - start < needed) {
-            byte[] next = bytes.length < needed ? PieceArrays.borrow(needed) : bytes;
-            System.arraycopy(bytes, start, next, 0, end - start);
-            bytes = next;
-            end -= start;
-            start = 0;
-            end += body.readNBytes(bytes, end, needed - end);
+            reserve(wanted);
+            long beganNanos = System.nanoTime();
+            int missing = needed - end;
+            end += body.readNBytes(bytes, end, missing);
+            isQuick = System.nanoTime() - beganNanos
+                    < PIECE_NANOS * Math.max(missing, StoreLimits.BLOCK_BYTES) / ExtentEncoder.PIECE_BYTES;
             hasEnded = end < needed;
             long read = consumed + end;
             if (announced >= 0 && (read > announced || hasEnded && read < announced)) {
@@ -46,6 +55,42 @@ public final class BodyBuffer {
             }
         }
         return Math.min(wanted, end - start);
+    }
+
+    /** Makes room for so many bytes, so that filling them in steps moves nothing. */
+    public void reserve(int wanted) {
+        int needed = (int) Math.min(wanted, remaining()) + 1;
+        if (bytes.length < needed || start > 0) {
+            moveTo(bytes.length < needed ? PieceArrays.borrow(needed) : bytes);
+        }
+    }
+
+    private void moveTo(byte[] next) {
+        System.arraycopy(bytes, start, next, 0, end - start);
+        if (next != bytes) {
+            PieceArrays.release(bytes);
+        }
+        bytes = next;
+        end -= start;
+        start = 0;
+    }
+
+    /** Gives up a large array. Returns false if more than a block is available, which must be consumed first. */
+    public boolean shrinkToBlock() {
+        int capacity = StoreLimits.BLOCK_BYTES + 1;
+        if (end - start <= capacity && bytes.length > capacity) {
+            moveTo(new byte[capacity]);
+        }
+        return bytes.length <= capacity;
+    }
+
+    /** Whether the latest bytes have arrived at 512 KiB/s or faster, or the body has ended. */
+    public boolean isQuick() {
+        return isQuick || hasEnded;
+    }
+
+    public boolean hasBufferedSource() {
+        return body instanceof BufferedSource;
     }
 
     /** Makes a range of the next bytes available. Returns its length, which is less at the end, if it has only zeros; else 0. */

@@ -56,7 +56,17 @@ public final class Chunker {
      * @param position in the file of the body's first byte
      */
     public List<Chunk> next(BodyBuffer body, long position) throws IOException {
-        int available = body.fill(BUFFER_BYTES);
+        return next(body, position, BUFFER_BYTES);
+    }
+
+    /** Returns the shortest buffer for a body. The length is -1 if it is not known. The buffer's length does not change the chunks. */
+    public static int minBufferBytes(long position, long length) {
+        return length >= 0 && position + length <= LONG_CHUNKS_POSITION ? SHORT.max() : LONG.max();
+    }
+
+    /** Like {@link #next(BodyBuffer, long)}, with a buffer of at least {@link #minBufferBytes}. */
+    public List<Chunk> next(BodyBuffer body, long position, int bufferBytes) throws IOException {
+        int available = body.fill(bufferBytes);
         List<Chunk> chunks = new ArrayList<>();
         for (int done = 0; done < available; ) {
             Sizes sizes = position + body.consumed() + done < LONG_CHUNKS_POSITION ? SHORT : LONG;

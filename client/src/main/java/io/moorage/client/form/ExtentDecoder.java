@@ -37,6 +37,12 @@ public final class ExtentDecoder {
     /** Tables of ends by their ranges. The next range continues in the same extent, or returns to it in a file that was overwritten. */
     private final Map<Extent, ByteBuffer> tables = new HashMap<>();
 
+    /** The checksum of an extent's first frames. It continues across reads, because a download reads an extent in several windows. */
+    private final CRC32C crc = new CRC32C();
+
+    private long summedExtent;
+    private int summedFrames;
+
     public ExtentDecoder(Source source) {
         this.source = source;
     }
@@ -108,12 +114,11 @@ public final class ExtentDecoder {
     }
 
     /** Takes the stored bytes of all ranges. Buffers one frame. */
-    private static final class Decoding extends BufferOutputStream {
+    private final class Decoding extends BufferOutputStream {
         private final Iterator<Extent> ranges;
         private final BufferOutputStream out;
         private final byte[] decrypted = new byte[FRAME_BYTES];
         private final byte[] plain = new byte[FRAME_BYTES];
-        private final CRC32C crc = new CRC32C();
 
         /** Gathers a frame or its length, up to the buffer's limit. */
         private final ByteBuffer unit = ByteBuffer.allocate(FRAME_BYTES + TAG_BYTES);
@@ -150,7 +155,6 @@ public final class ExtentDecoder {
             frame = range.getOffset() / FRAME_BYTES;
             ByteString key = range.getForm().getKey();
             cipher = key.isEmpty() ? null : new FrameCipher(key.toByteArray());
-            crc.reset();
             expectFrame();
         }
 
@@ -197,9 +201,17 @@ public final class ExtentDecoder {
         }
 
         private void writeFrame(byte[] bytes) throws IOException {
-            crc.update(bytes, 0, plainLength());
-            if (isLastFrame() && range.getOffset() < FRAME_BYTES && (int) crc.getValue() != range.getCrc32C()) {
-                throw corrupt("it decodes to other bytes than were written");
+            if (frame == 0) {
+                crc.reset();
+                summedExtent = range.getIdLow();
+                summedFrames = 0;
+            }
+            if (frame == summedFrames && range.getIdLow() == summedExtent) {
+                crc.update(bytes, 0, plainLength());
+                summedFrames++;
+                if (isLastFrame() && (int) crc.getValue() != range.getCrc32C()) {
+                    throw corrupt("it decodes to other bytes than were written");
+                }
             }
             int from = Math.max(0, range.getOffset() - frame * FRAME_BYTES);
             int length = Math.min(left, plainLength() - from);

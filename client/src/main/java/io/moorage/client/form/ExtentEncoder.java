@@ -42,6 +42,7 @@ public final class ExtentEncoder {
     private ExtentForm.Builder form;
     private FrameCipher cipher;
     private ByteBuffer ends;
+    private boolean mayCompress;
     private int maxLength;
     private int plainLength;
     private int sentLength;
@@ -66,6 +67,12 @@ public final class ExtentEncoder {
 
     /** Begins an extent of at most so many plain bytes. Returns the most bytes that it takes when stored. */
     public int begin(int maxPlainLength) {
+        return begin(maxPlainLength, true);
+    }
+
+    /** Like {@link #begin(int)}, but can leave this extent uncompressed whatever the policy says. */
+    public int begin(int maxPlainLength, boolean mayCompress) {
+        this.mayCompress = mayCompress;
         form = ExtentForm.newBuilder();
         maxLength = maxPlainLength;
         plainLength = 0;
@@ -108,10 +115,13 @@ public final class ExtentEncoder {
         }
     }
 
-    /** Lets other uploads use this encoder's memory. It takes new memory for a further extent. */
+    /** Lets other uploads use this encoder's memory. It keeps less than a block, and takes new memory for further bytes. */
     public void release() {
         PieceArrays.release(compressed);
         compressed = new byte[0];
+        if (pending.capacity() > pending.position()) {
+            pending = ByteBuffer.allocate(pending.position()).put(pending.flip());
+        }
     }
 
     /** Whether the present extent is compressed; known after its first piece. */
@@ -132,7 +142,7 @@ public final class ExtentEncoder {
     }
 
     private List<ByteBuffer> compress(List<ByteBuffer> frames, int length) {
-        boolean isSample = plainLength == 0 && policy.getCodec() != Codec.CODEC_NONE;
+        boolean isSample = plainLength == 0 && mayCompress && policy.getCodec() != Codec.CODEC_NONE;
         if (!isSample && !isCompressed()) {
             return frames;
         }

@@ -154,7 +154,10 @@ public interface Kv {
      */
     KvPage range(String prefix, String startAfter, int limit, boolean keysOnly, CallOptions call);
 
-    /** Checks conditions, then writes and reads any keys of the volume, as one atomic step. */
+    /**
+     * Checks conditions, then writes and reads any keys of the volume, as one atomic step. If the first answer to a long transaction is lost,
+     * the entries in the repeated answer may lack their metadata and digests.
+     */
     TransactResult transact(Transact transact, CallOptions call);
 
     /** Like {@link #transact}; the result also has the position in the log. */

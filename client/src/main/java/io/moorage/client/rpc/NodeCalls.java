@@ -4,6 +4,8 @@ import io.grpc.Channel;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.moorage.protocol.DaemonThreads;
+import io.moorage.protocol.MemoryLimit;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.WaitingAnswers;
 import io.moorage.protocol.bulk.BulkChannel;
 import io.moorage.protocol.v1.Answer;
@@ -55,6 +57,11 @@ final class NodeCalls implements AutoCloseable {
     private static final int PATIENCE_MS = 500;
     private static final int RECHECK_MS = 100;
     private static final int MAX_WAITING = 8192;
+
+    /** The calls to all nodes share it. */
+    private static final WaitingAnswers LONG_ANSWERS =
+            new WaitingAnswers(ProcessSize.current().bytes(MemoryLimit.RECEIVED_ANSWERS));
+
     private static final int MAX_MESSAGE_BYTES = 1 << 20;
     /**
      * Bytes that gRPC buffers before the stream counts as busy. Its default of 32 KiB would hold eight calls of 4 KiB.
@@ -63,7 +70,6 @@ final class NodeCalls implements AutoCloseable {
 
     private final NodeChannels channels;
     private final Map<String, Stream> streams = new ConcurrentHashMap<>();
-    private final WaitingAnswers waiting = new WaitingAnswers();
     /** Has one thread per stream that is sending. */
     private final ExecutorService sender = newSender();
 
@@ -103,9 +109,9 @@ final class NodeCalls implements AutoCloseable {
         }
     }
 
-    /** Takes an answer from those that are {@link #waiting}, now or when it arrives. */
+    /** Takes an answer from the {@link #LONG_ANSWERS}, now or when it arrives. */
     private void stopCounting(Sent sent) {
-        CompletableFuture<Void> unused = sent.answer().thenAccept(waiting::remove);
+        CompletableFuture<Void> unused = sent.answer().thenAccept(LONG_ANSWERS::remove);
     }
 
     /**
@@ -404,7 +410,7 @@ final class NodeCalls implements AutoCloseable {
             for (int i = 0; i < futures.size(); i++) {
                 // Null: the caller stopped waiting.
                 if (futures.get(i) != null) {
-                    futures.get(i).complete(waiting.add(batch.getAnswers(i)));
+                    futures.get(i).complete(LONG_ANSWERS.add(batch.getAnswers(i)));
                 }
             }
             endIfReplaced();

@@ -1,5 +1,7 @@
 package io.moorage.client.rpc;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -31,6 +33,8 @@ public final class NodeChannels implements AutoCloseable {
     private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final Map<String, BulkChannel> bulk = new ConcurrentHashMap<>();
     private final Map<String, BulkChannel> conversations = new ConcurrentHashMap<>();
+    private final Cache<String, Boolean> stalledAddresses =
+            CacheBuilder.newBuilder().expireAfterWrite(15, TimeUnit.SECONDS).build();
     private final TlsIdentity identity;
     private final ChannelCredentials credentials;
     private final ReadBudget readBudget;
@@ -82,6 +86,16 @@ public final class NodeChannels implements AutoCloseable {
     /** Memory for extents that arrive on the bulk connections. */
     public ReadBudget readBudget() {
         return readBudget;
+    }
+
+    /** Notes that a transfer has waited seconds for the node at an address, and has continued without it. */
+    public void noteStall(String address) {
+        stalledAddresses.put(address, true);
+    }
+
+    /** Whether {@link #noteStall} was called in the last 15 s, which is about how long a silent connection lasts. */
+    public boolean hasStalled(String address) {
+        return stalledAddresses.getIfPresent(address) != null;
     }
 
     public CallCounts callCounts() {

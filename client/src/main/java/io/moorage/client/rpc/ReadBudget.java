@@ -1,8 +1,9 @@
 package io.moorage.client.rpc;
 
 import io.moorage.client.MoorageException;
+import io.moorage.client.NamedLimit;
+import io.moorage.protocol.MemoryLimit;
 import io.moorage.protocol.SharedLimit;
-import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
 
 /**
@@ -14,11 +15,11 @@ import java.time.Duration;
 public final class ReadBudget {
     public static final int PIECE_BYTES = 256 * 1024;
 
-    private final SharedLimit pieces;
+    private final NamedLimit pieces;
 
     /** @param pieces at least 4 */
     public ReadBudget(int pieces) {
-        this.pieces = new SharedLimit(pieces * 4 / 5);
+        this.pieces = new NamedLimit(pieces * 4 / 5, NamedLimit.refusal(MemoryLimit.READ_AHEAD, "downloads"));
     }
 
     /**
@@ -26,18 +27,8 @@ public final class ReadBudget {
      *
      * @throws MoorageException SLOW_DOWN if no piece becomes free within the timeout
      */
-    public void take(String user, Duration timeout) {
-        try {
-            if (pieces.tryAcquire(user, 1, timeout)) {
-                return;
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        throw MoorageException.retryable(
-                ErrorCode.ERROR_CODE_SLOW_DOWN,
-                "too many downloads are running; try again in a moment",
-                Duration.ofSeconds(1));
+    public NamedLimit.Held take(String user, Duration timeout) {
+        return pieces.take(user, 1, timeout);
     }
 
     /** Returns how many downloads wait for a piece. */
@@ -45,13 +36,8 @@ public final class ReadBudget {
         return pieces.waiting();
     }
 
-    /** Takes a piece for reading ahead if enough are free. */
-    public boolean takeSpare(String user) {
-        return pieces.tryAcquireSpare(user, 1);
-    }
-
-    /** Returns pieces that were taken. */
-    public void release(String user, int count) {
-        pieces.release(user, count);
+    /** Takes a piece for reading ahead if enough are free, and otherwise returns null. */
+    public NamedLimit.Held takeSpare(String user) {
+        return pieces.takeSpare(user, 1);
     }
 }

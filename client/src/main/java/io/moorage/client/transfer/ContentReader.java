@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.form.ExtentDecoder;
+import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
@@ -35,6 +37,9 @@ public final class ContentReader implements EntryReader {
     private final Supplier<Optional<Entry>> relocate;
     private final Runnable onClose;
 
+    /** The entry with the latest known places of its extents. */
+    private Entry located;
+
     /**
      * @param inlineBytes of the first inline extents of the entry; the others are read from the home group
      * @param relocate reads the same version of the entry again, to learn where its extents are now
@@ -53,6 +58,7 @@ public final class ContentReader implements EntryReader {
             }
         }
         this.entry = entry;
+        this.located = entry;
         this.stored = stored;
         this.decoder = new ExtentDecoder(stored::readCached);
         this.relocate = relocate;
@@ -76,12 +82,11 @@ public final class ContentReader implements EntryReader {
             return;
         }
         long done = 0;
-        Entry located = entry;
         int attempt = 0;
         while (true) {
             InterleavingStream whole = new InterleavingStream(out);
             try {
-                read(located, offset + done, length - done, whole);
+                read(offset + done, length - done, whole);
                 return;
             } catch (MoorageException e) {
                 // Offloading a large file moves its extents for hours, so only attempts without progress count.
@@ -98,7 +103,21 @@ public final class ContentReader implements EntryReader {
         }
     }
 
-    private void read(Entry located, long offset, long length, InterleavingStream whole) throws IOException {
+    @Override
+    public void checkReachable(long offset, long length) throws IOException {
+        List<Extent> ranges = new ArrayList<>();
+        long position = 0;
+        for (Extent extent : entry.getExtentsList()) {
+            boolean isRead = position < offset + length && offset < position + extent.getLength();
+            if (isRead && (ranges.isEmpty() || ColdPlaces.isCold(extent))) {
+                ranges.add(ExtentForms.stored(extent));
+            }
+            position += extent.getLength();
+        }
+        stored.checkReachable(ranges);
+    }
+
+    private void read(long offset, long length, InterleavingStream whole) throws IOException {
         List<Extent> ranges = new ArrayList<>();
         long position = 0;
         for (Extent extent : located.getExtentsList()) {

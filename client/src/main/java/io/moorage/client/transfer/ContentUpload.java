@@ -2,6 +2,7 @@ package io.moorage.client.transfer;
 
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
+import io.moorage.client.NamedLimit;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.form.BodyBuffer;
@@ -10,6 +11,8 @@ import io.moorage.client.form.ExtentEncoder;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
@@ -58,6 +61,10 @@ public final class ContentUpload implements AutoCloseable {
     private boolean committed;
     private long runBytes;
     private boolean endsAtZeros;
+    private boolean lacksChunks;
+
+    /** Null for background work, which bounds its uploads itself and always sends whole pieces. */
+    private UploadMemory memory;
 
     ContentUpload(
             GroupCalls calls,
@@ -75,6 +82,15 @@ public final class ContentUpload implements AutoCloseable {
         this.keys = keys;
         this.formRevision = formRevision;
         this.startRun = startRun;
+    }
+
+    /** Declares that the further extents are no chunks, although the policy asks for chunks. */
+    void setLacksChunks() {
+        lacksChunks = true;
+    }
+
+    void setMemory(UploadMemory value) {
+        memory = value;
     }
 
     /** Sets whether an extent ends before a piece that has only zeros. */
@@ -105,13 +121,25 @@ public final class ContentUpload implements AutoCloseable {
         ExtentUpload run = current();
         int left =
                 (int) Math.min(body.remaining(), Math.min(maxBytes, run.place().maxExtentBytes()));
-        run.begin(idHigh, encoder.begin(left));
+        boolean followsPolicy = memory == null || policy.getCodec() == Codec.CODEC_NONE || memory.takeRest();
+        run.begin(idHigh, encoder.begin(left, followsPolicy));
         while (left > 0) {
-            int length = body.fill(Math.min(left, ExtentEncoder.PIECE_BYTES));
-            left = body.endsAfter(length) || endsAtZeros && body.zerosAt(length, ExtentEncoder.PIECE_BYTES) > 0
+            boolean hasPiece = memory == null || memory.hasPiece();
+            if (!hasPiece) {
+                encoder.release();
+            }
+            int length = body.fill(Math.min(left, hasPiece ? ExtentEncoder.PIECE_BYTES : StoreLimits.BLOCK_BYTES));
+            left = body.endsAfter(length)
+                            || endsAtZeros && hasPiece && body.zerosAt(length, ExtentEncoder.PIECE_BYTES) > 0
                     ? 0
                     : left - length;
-            encoder.write(body.bytes(), body.offset(), length, left == 0, run::write);
+            try (NamedLimit.Held turn = hasPiece ? null : memory.awaitTurn()) {
+                encoder.write(
+                        body.bytes(), body.offset(), length, left == 0, hasPiece ? run::write : run::writeThrough);
+            }
+            if (memory != null && !encoder.isCompressed()) {
+                memory.returnRest();
+            }
             body.consume(length);
             runBytes += length;
         }
@@ -119,7 +147,8 @@ public final class ContentUpload implements AutoCloseable {
         if (!keyName.isEmpty()) {
             keys.get().wrap(extent.getFormBuilder().clearKeyGeneration(), keyName);
         }
-        if (formRevision > 0) {
+        // The mover rewrites an extent that lacks the revision.
+        if (formRevision > 0 && followsPolicy && !lacksChunks) {
             extent.getFormBuilder().setRevision(formRevision);
         }
         return extent;

@@ -18,8 +18,8 @@ import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentLists;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Reasons;
-import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ExtentList;
@@ -33,15 +33,12 @@ import java.util.function.Function;
 
 /**
  * Stores the content of a body, then lets the caller commit the entry. Up to 64 KiB travel inside the command; longer
- * bodies are uploaded as extents before. The number of long bodies at a time is bounded, and with it their memory.
+ * bodies are uploaded as extents before. {@link UploadMemory} bounds their memory.
  * Thread-safe.
  */
 public final class ContentWriter {
     /** How long a replica may accept no data before the upload continues without it. */
     private static final Duration STALL = Duration.ofSeconds(3);
-
-    /** Memory that one permit stands for. */
-    private static final int UPLOAD_BYTES = 2 << 20;
 
     /** Leaves room for 5 TiB in long extents after the last hole. */
     private static final int MAX_SPARSE_EXTENTS = 16_384;
@@ -51,8 +48,7 @@ public final class ContentWriter {
     private final GroupCalls calls;
     private final ExtentPlacement placement;
     private final PinManager pins;
-    private final SharedLimit uploads;
-    private final int maxUploads;
+    private final UploadMemory.Limits limits;
 
     /**
      * Describes the file to which a body belongs.
@@ -76,12 +72,9 @@ public final class ContentWriter {
     public final class Uploaded implements AutoCloseable {
         private final ContentUpload upload;
         private final Deduplication deduplication;
-        private final String user;
         private Content content = Content.getDefaultInstance();
-        private int permits;
 
-        private Uploaded(ContentUpload upload, Deduplication deduplication, String user) {
-            this.user = user;
+        private Uploaded(ContentUpload upload, Deduplication deduplication) {
             this.upload = upload;
             this.deduplication = deduplication;
         }
@@ -99,14 +92,7 @@ public final class ContentWriter {
         public void close() {
             try (upload) {
                 deduplication.close();
-            } finally {
-                releasePermits();
             }
-        }
-
-        private void releasePermits() {
-            uploads.release(user, permits);
-            permits = 0;
         }
     }
 
@@ -122,16 +108,15 @@ public final class ContentWriter {
         LINK_TARGET
     }
 
-    /** @param maxUploads how many long bodies may be uploaded at once; each takes about 2 MiB of memory */
+    /** @param maxUploads how many long bodies may be uploaded at once */
     public ContentWriter(
             NodeChannels channels, GroupDirectory directory, GroupCalls calls, PinManager pins, int maxUploads) {
         this.pins = pins;
-        this.maxUploads = maxUploads;
         this.channels = channels;
         this.directory = directory;
         this.calls = calls;
         this.placement = new ExtentPlacement(directory, calls);
-        this.uploads = new SharedLimit(maxUploads);
+        this.limits = UploadMemory.Limits.of(maxUploads);
     }
 
     /**
@@ -152,25 +137,36 @@ public final class ContentWriter {
             throws IOException {
         FilePart part = length == 0 ? named : withDefaultKey(volume, named, options);
         BodyBuffer body = new BodyBuffer(stream, length);
-        int filled = body.fill(StoreLimits.MAX_INLINE_BYTES);
-        if (body.endsAfter(filled) && (filled == 0 || part.keyName().isEmpty())) {
-            try {
-                return commit.apply(Content.newBuilder()
-                        .setInline(ByteString.copyFrom(body.bytes(), 0, filled))
-                        .build());
-            } catch (MoorageException e) {
-                if (filled > 0 && lacksNewDefault(e, volume, part, options)) {
-                    part = withDefaultKey(volume, named, options);
-                } else if (e.code() != ErrorCode.ERROR_CODE_DISK_FULL
-                        || filled == 0
-                        || !placement.hasRoom(volume, options)) {
-                    throw e;
+        try (UploadMemory memory = admit(volume, part, body, options)) {
+            int filled = body.fill(StoreLimits.MAX_INLINE_BYTES);
+            if (body.endsAfter(filled) && (filled == 0 || part.keyName().isEmpty())) {
+                try {
+                    return commit.apply(Content.newBuilder()
+                            .setInline(ByteString.copyFrom(body.bytes(), 0, filled))
+                            .build());
+                } catch (MoorageException e) {
+                    if (filled > 0 && lacksNewDefault(e, volume, part, options)) {
+                        part = withDefaultKey(volume, named, options);
+                    } else if (e.code() != ErrorCode.ERROR_CODE_DISK_FULL
+                            || filled == 0
+                            || !placement.hasRoom(volume, options)) {
+                        throw e;
+                    }
+                    // The bytes need a key, or only the disk of the home group's leader is full: store them as extents.
                 }
-                // The bytes need a key, or only the disk of the home group's leader is full: store them as extents.
             }
+            // The key belongs to the command that commits, and not to those that prepare it.
+            return writeExtents(
+                    volume, part, body, memory, length, options.withIdempotencyKey(Optional.empty()), commit);
         }
-        // The key belongs to the command that commits, and not to those that prepare it.
-        return writeExtents(volume, part, body, length, options.withIdempotencyKey(Optional.empty()), commit);
+    }
+
+    private UploadMemory admit(VolumeRef volume, FilePart part, BodyBuffer body, CallOptions options) {
+        FormPolicy policy = body.remaining() > StoreLimits.MAX_INLINE_BYTES
+                ? placement.describe(volume, options).getSpec().getForm()
+                : FormPolicy.getDefaultInstance();
+        boolean isEncrypted = !part.keyName().isEmpty() || policy.getKeyGeneration() != 0;
+        return new UploadMemory(limits, body, policy.getCodec() != Codec.CODEC_NONE, isEncrypted, options);
     }
 
     /**
@@ -211,11 +207,12 @@ public final class ContentWriter {
     public Uploaded upload(VolumeRef volume, FilePart part, InputStream stream, long length, CallOptions options)
             throws IOException {
         try {
-            Uploaded stored = upload(
-                    volume, withDefaultKey(volume, part, options), new BodyBuffer(stream, length), length, options);
-            // The buffer is gone, and the caller's next body would wait for this one.
-            stored.releasePermits();
-            return stored;
+            FilePart keyed = withDefaultKey(volume, part, options);
+            BodyBuffer body = new BodyBuffer(stream, length);
+            try (UploadMemory memory = admit(volume, keyed, body, options)) {
+                body.fill(StoreLimits.BLOCK_BYTES);
+                return upload(volume, keyed, body, memory, length, options);
+            }
         } catch (MoorageException e) {
             throw explain(e, volume, options);
         }
@@ -225,11 +222,12 @@ public final class ContentWriter {
             VolumeRef volume,
             FilePart part,
             BodyBuffer body,
+            UploadMemory memory,
             long length,
             CallOptions options,
             Function<Content, T> commit)
             throws IOException {
-        try (Uploaded stored = upload(volume, part, body, length, options)) {
+        try (Uploaded stored = upload(volume, part, body, memory, length, options)) {
             return stored.upload.commit(() -> commit.apply(stored.content));
         } catch (MoorageException e) {
             if (lacksNewDefault(e, volume, part, options)) {
@@ -239,7 +237,8 @@ public final class ContentWriter {
         }
     }
 
-    private Uploaded upload(VolumeRef volume, FilePart part, BodyBuffer body, long length, CallOptions options)
+    private Uploaded upload(
+            VolumeRef volume, FilePart part, BodyBuffer body, UploadMemory memory, long length, CallOptions options)
             throws IOException {
         Volume state = placement.describe(volume, options);
         // A policy takes effect in store format 7, which gives it a revision.
@@ -249,20 +248,18 @@ public final class ContentWriter {
         boolean isChunked = policy.getDeduplicate()
                 && part.position() != FilePart.APPENDED
                 && part.keyName().isEmpty();
-        int chunkerBytes = isChunked ? (int) Math.min(body.remaining(), Chunker.BUFFER_BYTES) : 0;
-        int permits = Math.min(Math.max(1, maxUploads / 4), 1 + chunkerBytes / UPLOAD_BYTES);
+        memory.countAsLong();
         ContentUpload upload = begin(volume, policy, state.getFormRevision(), options);
+        upload.setMemory(memory);
         Uploaded stored = new Uploaded(
-                upload,
-                new Deduplication(volume, calls, new ExtentCalls(channels, directory), pins, options),
-                options.user());
-        acquire(permits, options);
-        stored.permits = permits;
+                upload, new Deduplication(volume, calls, new ExtentCalls(channels, directory), pins, options));
         try {
             ExtentList.Builder extents = ExtentList.newBuilder();
             if (isChunked) {
-                extents.addAllExtents(
-                        stored.deduplication.write(new Chunker(policy.getChunkKey()), body, part.position(), upload));
+                extents.addAllExtents(stored.deduplication.write(
+                        new Chunker(policy.getChunkKey()), body, part.position(), length, upload, memory));
+            } else if (part.cutting() == Cutting.SPARSE) {
+                memory.beginHoles();
             }
             while (!body.endsAfter(0)) {
                 if (extents.getExtentsCount() == StoreLimits.MAX_EXTENTS) {
@@ -273,7 +270,7 @@ public final class ContentWriter {
                 }
                 boolean findsHoles = part.cutting() == Cutting.SPARSE && extents.getExtentsCount() < MAX_SPARSE_EXTENTS;
                 upload.setEndsAtZeros(findsHoles);
-                int hole = findsHoles ? skipZeros(body) : 0;
+                int hole = findsHoles ? skipZeros(body, memory) : 0;
                 if (hole > 0) {
                     extents.addAllExtents(ExtentLists.holes(hole));
                     continue;
@@ -324,9 +321,9 @@ public final class ContentWriter {
     }
 
     /** Consumes the next pieces that have only zeros, up to the length of a hole. Returns their length. */
-    private static int skipZeros(BodyBuffer body) throws IOException {
+    private static int skipZeros(BodyBuffer body, UploadMemory memory) throws IOException {
         int skipped = 0;
-        while (skipped < ExtentLists.MAX_HOLE_BYTES) {
+        while (skipped < ExtentLists.MAX_HOLE_BYTES && memory.hasPiece()) {
             int zeros = body.zerosAt(0, ExtentEncoder.PIECE_BYTES);
             if (zeros == 0) {
                 break;
@@ -401,20 +398,6 @@ public final class ContentWriter {
 
     /** Returns how many uploads wait for memory. */
     public int waitingUploads() {
-        return uploads.waiting();
-    }
-
-    private void acquire(int permits, CallOptions options) {
-        try {
-            if (uploads.tryAcquire(options.user(), permits, options.deadline())) {
-                return;
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        throw MoorageException.retryable(
-                ErrorCode.ERROR_CODE_SLOW_DOWN,
-                "too many uploads are running; try again in a moment",
-                Duration.ofSeconds(1));
+        return limits.waiting();
     }
 }

@@ -7,6 +7,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.form.Chunker;
 import io.moorage.client.form.Chunker.Chunk;
+import io.moorage.client.form.ExtentEncoder;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.protocol.ColdPlaces;
@@ -50,11 +51,23 @@ final class Deduplication implements AutoCloseable {
         this.options = options.withIdempotencyKey(Optional.empty());
     }
 
-    /** Consumes a body up to {@link Chunker#MAX_POSITION} of its file, and returns its extents. */
-    List<Extent> write(Chunker chunker, BodyBuffer body, long position, ContentUpload upload) throws IOException {
+    /**
+     * Consumes a body up to {@link Chunker#MAX_POSITION} of its file, and returns its extents. Ends early if the body is slow while other
+     * uploads need the memory; the mover then cuts the rest later.
+     *
+     * @param length -1 if unknown
+     */
+    List<Extent> write(
+            Chunker chunker, BodyBuffer body, long position, long length, ContentUpload upload, UploadMemory memory)
+            throws IOException {
         List<Extent> extents = new ArrayList<>();
+        int bufferBytes = memory.beginChunks(Chunker.minBufferBytes(position, length), Chunker.BUFFER_BYTES);
         while (!body.endsAfter(0) && position + body.consumed() < Chunker.MAX_POSITION && extents.size() < MAX_CHUNKS) {
-            List<Chunk> chunks = chunker.next(body, position);
+            if (!gather(body, bufferBytes, memory)) {
+                upload.setLacksChunks();
+                break;
+            }
+            List<Chunk> chunks = chunker.next(body, position, bufferBytes);
             claim(chunks.stream()
                     .map(Chunk::hash)
                     .filter(hash -> !known.contains(hash))
@@ -67,6 +80,19 @@ final class Deduplication implements AutoCloseable {
             }
         }
         return extents;
+    }
+
+    /** Fills the buffer piece by piece. Returns false as soon as the upload may not keep it. */
+    private static boolean gather(BodyBuffer body, int bufferBytes, UploadMemory memory) throws IOException {
+        for (int filled = 0; filled < bufferBytes; ) {
+            if (!memory.hasPiece()) {
+                return false;
+            }
+            body.reserve(bufferBytes);
+            filled = Math.min(bufferBytes, filled + ExtentEncoder.PIECE_BYTES);
+            body.fill(filled);
+        }
+        return true;
     }
 
     private static Extent.Builder skip(BodyBuffer body, int length) {

@@ -60,6 +60,8 @@ final class ExtentUpload implements AutoCloseable {
     /** More extents on their way would only fill the page caches of the replicas. */
     private static final int MAX_UNACKNOWLEDGED = 16;
 
+    private static final long REPEATED_STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     private static final Duration RETRY_AFTER = Duration.ofSeconds(2);
 
     private final ExtentPlacement.Place place;
@@ -125,7 +127,37 @@ final class ExtentUpload implements AutoCloseable {
      *
      * @param length a multiple of 64 KiB, except in the extent's last call
      */
-    synchronized void write(byte[] data, int from, int length, boolean isLast) {
+    void write(byte[] data, int from, int length, boolean isLast) {
+        send(data, from, length, isLast, false);
+    }
+
+    /**
+     * Like {@link #write}, but returns only when the bytes have left this process' queues. Many uploads take turns at this, so a replica
+     * that has just stalled one of them gets less time from the others.
+     */
+    void writeThrough(byte[] data, int from, int length, boolean isLast) {
+        send(data, from, length, isLast, true);
+        long start = System.nanoTime();
+        // A buffer is freed under its connection's lock, and so cannot notify this object's monitor.
+        for (UploadStream stream : streams) {
+            while (!awaitDrained(stream) && keepsWaitingFor(stream, System.nanoTime() - start)) {}
+        }
+    }
+
+    private static boolean awaitDrained(UploadStream stream) {
+        try {
+            return stream.awaitDrained(REPEATED_STALL_NANOS);
+        } catch (InterruptedException e) {
+            throw interrupted();
+        }
+    }
+
+    private synchronized boolean keepsWaitingFor(UploadStream stream, long waitedNanos) {
+        checkProgress(waitedNanos, true);
+        return stream.alive();
+    }
+
+    private synchronized void send(byte[] data, int from, int length, boolean isLast, boolean takesTurn) {
         WriteExtentRequest.Builder request = WriteExtentRequest.newBuilder();
         if (extentLength == 0) {
             request.setOpen(isLast ? current.toBuilder().setCapacity(length).build() : current);
@@ -141,11 +173,13 @@ final class ExtentUpload implements AutoCloseable {
         if (isLast) {
             request.setFinish(finish());
         }
-        await(() ->
-                unacknowledged.size() <= MAX_UNACKNOWLEDGED && streams.stream().allMatch(s -> !s.alive() || s.ready()));
+        await(
+                () -> unacknowledged.size() <= MAX_UNACKNOWLEDGED
+                        && streams.stream().allMatch(s -> !s.alive() || s.ready()),
+                takesTurn);
         ByteBuf shared = BulkMessage.BUFFERS.directBuffer(length, length);
         try {
-            sendToAll(new BulkMessage<>(request.build(), shared.writeBytes(data, from, length)));
+            sendToAll(new BulkMessage<>(request.build(), shared.writeBytes(data, from, length)), takesTurn);
         } finally {
             shared.release();
         }
@@ -168,11 +202,11 @@ final class ExtentUpload implements AutoCloseable {
         return FinishExtent.newBuilder().setLength(extentLength).setCrc32C(crc).build();
     }
 
-    private void sendToAll(BulkMessage<WriteExtentRequest> request) {
+    private void sendToAll(BulkMessage<WriteExtentRequest> request, boolean isWatched) {
         for (UploadStream stream : streams) {
             if (stream.alive()) {
                 try {
-                    stream.send(request);
+                    stream.send(request, isWatched);
                 } catch (IllegalStateException e) {
                     // The replica closed the stream a moment ago; onError reports why.
                     stream.markFailed(
@@ -194,7 +228,7 @@ final class ExtentUpload implements AutoCloseable {
 
     /** Waits until enough replicas have synced all extents. */
     synchronized void awaitDurable() {
-        await(() -> unacknowledged.isEmpty());
+        await(() -> unacknowledged.isEmpty(), false);
     }
 
     ExtentPlacement.Place place() {
@@ -266,37 +300,51 @@ final class ExtentUpload implements AutoCloseable {
     }
 
     /** Waits until a condition holds that other threads bring about. Fails when too few replicas are left. */
-    private void await(BooleanSupplier condition) {
+    private void await(BooleanSupplier condition, boolean takesTurn) {
         long start = System.nanoTime();
         while (true) {
             checkEnoughAlive();
             if (condition.getAsBoolean()) {
                 return;
             }
-            long waited = System.nanoTime() - start;
-            if (waited > timeoutNanos) {
-                throw MoorageException.retryable(
-                        ErrorCode.ERROR_CODE_UNAVAILABLE,
-                        "the replicas of group " + volume.group() + " accepted no data for "
-                                + timeoutNanos / 1_000_000_000 + " s",
-                        RETRY_AFTER);
-            }
-            if (waited > stallNanos) {
-                dropStalled();
-            }
+            checkProgress(System.nanoTime() - start, takesTurn);
             try {
                 TimeUnit.NANOSECONDS.timedWait(this, TimeUnit.MILLISECONDS.toNanos(200));
             } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, "the upload was interrupted");
+                throw interrupted();
             }
         }
     }
 
-    private void dropStalled() {
+    /** Fails after the timeout, and drops the replicas that have stalled. */
+    private void checkProgress(long waitedNanos, boolean takesTurn) {
+        if (waitedNanos > timeoutNanos) {
+            throw MoorageException.retryable(
+                    ErrorCode.ERROR_CODE_UNAVAILABLE,
+                    "the replicas of group " + volume.group() + " accepted no data for " + timeoutNanos / 1_000_000_000
+                            + " s",
+                    RETRY_AFTER);
+        }
+        if (waitedNanos > (takesTurn ? Math.min(stallNanos, REPEATED_STALL_NANOS) : stallNanos)) {
+            dropStalled(waitedNanos > stallNanos);
+        }
+    }
+
+    private static MoorageException interrupted() {
+        Thread.currentThread().interrupt();
+        return new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, "the upload was interrupted");
+    }
+
+    /** @param isOverdue false: drops only the replicas that have recently stalled another transfer */
+    private void dropStalled(boolean isOverdue) {
         for (UploadStream stream : streams) {
-            if (stream.alive() && !stream.ready() && alive() > needed) {
+            String address = stream.member().getServiceAddress();
+            boolean isStalled = stream.alive() && !(stream.ready() && stream.isDrained());
+            if (isStalled && alive() > needed && (isOverdue || channels.hasStalled(address))) {
                 stream.drop(unavailable("replica " + stream.member().getNodeId() + " does not keep up"));
+                if (isOverdue) {
+                    channels.noteStall(address);
+                }
             }
         }
     }

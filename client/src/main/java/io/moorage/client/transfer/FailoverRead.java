@@ -16,6 +16,7 @@ import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Reads ranges of extents from one replica, and continues with the next replica at the byte that was reached when one
@@ -94,10 +95,14 @@ final class FailoverRead implements PendingRead {
     public void transferTo(ByteSink out) throws IOException {
         while (done < bytes) {
             ByteBuffer part;
+            long beganNanos = System.nanoTime();
             try {
                 part = call.next(Integer.MAX_VALUE, STALL_MS);
             } catch (BulkRead.Failure e) {
                 call.close();
+                if (System.nanoTime() - beganNanos >= TimeUnit.MILLISECONDS.toNanos(STALL_MS)) {
+                    channels.noteStall(member.getServiceAddress());
+                }
                 hasMetOverload |= Overload.isCauseOf(e);
                 reasons.append(reasons.isEmpty() ? "" : "; ")
                         .append(member.getNodeId())

@@ -1,5 +1,6 @@
 package io.moorage.client.transfer;
 
+import io.moorage.client.NamedLimit.Held;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cache.ExtentCache;
 import io.moorage.client.cold.ColdTier;
@@ -79,11 +80,7 @@ public final class StoredReader implements ExtentDecoder.Source {
             return;
         }
         ColdTier cold = channels.coldTier();
-        cold.checkReachable(
-                volume,
-                ranges.stream()
-                        .filter(range -> !ColdPlaces.isCold(range) || !cache.hasStartOf(volume, range))
-                        .toList());
+        checkReachable(ranges);
         // Hits count as reads, or the most popular extents would be offloaded.
         cache.read(
                 volume,
@@ -91,6 +88,18 @@ public final class StoredReader implements ExtentDecoder.Source {
                 (missing, sink) -> readExtents(new ExtentRanges(missing), sink),
                 hits -> cold.noteRead(volume, hits),
                 out);
+    }
+
+    /** Fails if the ranges need a cold store that is away; see {@link ColdTier#checkReachable}. */
+    void checkReachable(List<Extent> ranges) throws IOException {
+        ExtentCache cache = channels.extentCache().orElse(null);
+        channels.coldTier()
+                .checkReachable(
+                        volume,
+                        ranges.stream()
+                                .filter(range ->
+                                        cache == null || !ColdPlaces.isCold(range) || !cache.hasStartOf(volume, range))
+                                .toList());
     }
 
     /** Whether the cluster has the key that an extent names. */
@@ -104,42 +113,54 @@ public final class StoredReader implements ExtentDecoder.Source {
     }
 
     private void readExtents(ExtentRanges rest, OutputStream out) throws IOException {
-        ReadBudget budget = channels.readBudget();
-
-        Deque<PendingRead> reads = new ArrayDeque<>();
-        ByteSink sink = BufferOutputStream.of(out);
         if (rest.remaining() == 0) {
             return;
         }
-        budget.take(user, BUDGET_TIMEOUT);
-        // The first piece is kept to the end, so that others cannot cut this download short. The oldest read uses it.
-        try {
-            while (rest.remaining() > 0 || !reads.isEmpty()) {
-                if (reads.isEmpty()) {
-                    if (rest.isNextCold()) {
-                        readCold(rest, out);
-                        continue;
+        Deque<PendingRead> reads = new ArrayDeque<>();
+        ByteSink sink = BufferOutputStream.of(out);
+        // The first piece is kept to the end, so that others cannot cut this read short. The oldest call uses it.
+        try (Held first = channels.readBudget().take(user, BUDGET_TIMEOUT);
+                SparePieces spare = new SparePieces()) {
+            try {
+                while (rest.remaining() > 0 || !reads.isEmpty()) {
+                    if (reads.isEmpty()) {
+                        if (rest.isNextCold()) {
+                            readCold(rest, spare, out);
+                            continue;
+                        }
+                        startRead(rest, spare, reads);
                     }
-                    startRead(rest, reads);
+                    while (rest.remaining() > 0 && !rest.isNextCold() && reads.size() < CALLS_AHEAD && spare.take()) {
+                        startRead(rest, spare, reads);
+                    }
+                    reads.peek().transferTo(sink);
+                    spare.release(reads.remove().pieces());
                 }
-                while (rest.remaining() > 0
-                        && !rest.isNextCold()
-                        && reads.size() < CALLS_AHEAD
-                        && budget.takeSpare(user)) {
-                    startRead(rest, reads);
-                }
-                reads.peek().transferTo(sink);
-                int pieces = reads.remove().pieces();
-                budget.release(user, reads.isEmpty() ? pieces - 1 : pieces);
+            } finally {
+                reads.forEach(PendingRead::cancel);
             }
-        } finally {
-            if (reads.isEmpty()) {
-                budget.release(user, 1);
+        }
+    }
+
+    /** The pieces that one read has beyond its first. */
+    private final class SparePieces implements AutoCloseable {
+        private final Deque<Held> held = new ArrayDeque<>();
+
+        boolean take() {
+            Held piece = channels.readBudget().takeSpare(user);
+            return piece != null && held.add(piece);
+        }
+
+        /** Returns so many pieces, or all if there are fewer. */
+        void release(int count) {
+            for (int i = 0; i < count && !held.isEmpty(); i++) {
+                held.remove().close();
             }
-            for (PendingRead read : reads) {
-                read.cancel();
-                budget.release(user, read.pieces());
-            }
+        }
+
+        @Override
+        public void close() {
+            release(held.size());
         }
     }
 
@@ -148,18 +169,20 @@ public final class StoredReader implements ExtentDecoder.Source {
         List<Member> members = channels.replicaOrder()
                 .of(directory.route(group).map(GroupDirectory.Route::members).orElse(List.of()), range);
         // Connecting to a machine that is gone takes seconds to fail, so connected replicas come first.
+        // A node that hangs stays connected for a while, and would stall each window of a download anew.
         Map<Boolean, List<Member>> byIsConnected = members.stream()
                 .collect(Collectors.partitioningBy(
-                        member -> channels.bulk(member.getServiceAddress()).isConnected()));
+                        member -> channels.bulk(member.getServiceAddress()).isConnected()
+                                && !channels.hasStalled(member.getServiceAddress())));
         return Stream.concat(byIsConnected.get(true).stream(), byIsConnected.get(false).stream())
                 .toList();
     }
 
     /** Starts the next call. The caller has taken memory for one piece; takes more if there is plenty. */
-    private void startRead(ExtentRanges rest, Deque<PendingRead> reads) {
+    private void startRead(ExtentRanges rest, SparePieces spare, Deque<PendingRead> reads) {
         Optional<ErasureCode> code = rest.nextCode();
         int pieces = takeMorePieces(
-                rest, PIECES_PER_CALL * code.map(ErasureCode::data).orElse(1));
+                rest, spare, PIECES_PER_CALL * code.map(ErasureCode::data).orElse(1));
         int bytes = pieces * ReadBudget.PIECE_BYTES;
         List<Extent> ranges = code.isPresent() ? rest.nextOfOneExtent(bytes) : rest.next(bytes);
         VolumeRef place = place(ranges.get(0));
@@ -172,30 +195,25 @@ public final class StoredReader implements ExtentDecoder.Source {
                         members(place.group(), ranges.get(0)),
                         channels,
                         place.id() == volume.id() ? minVersion : 0);
-        // Queued before it starts, so that its memory is released even if starting fails.
+        // Queued before it starts, so that it is cancelled even if starting fails.
         reads.add(read);
         read.start();
         channels.coldTier().noteRead(volume, ranges);
     }
 
     /** Reads the next bytes from a cold store. The caller has taken memory for one piece. */
-    private void readCold(ExtentRanges rest, OutputStream out) throws IOException {
-        int pieces = takeMorePieces(rest, PIECES_PER_COLD_READ);
-        try {
-            Extent range = rest.nextAligned(pieces * ReadBudget.PIECE_BYTES);
-            channels.coldTier().transfer(volume, range, out);
-            channels.coldTier().noteRead(volume, List.of(range));
-        } finally {
-            channels.readBudget().release(user, pieces - 1);
-        }
+    private void readCold(ExtentRanges rest, SparePieces spare, OutputStream out) throws IOException {
+        int pieces = takeMorePieces(rest, spare, PIECES_PER_COLD_READ);
+        Extent range = rest.nextAligned(pieces * ReadBudget.PIECE_BYTES);
+        channels.coldTier().noteRead(volume, List.of(range));
+        channels.coldTier().transfer(volume, range, out);
+        spare.release(pieces);
     }
 
     /** Returns how many pieces the caller has now, with the one that it had. */
-    private int takeMorePieces(ExtentRanges rest, int max) {
+    private int takeMorePieces(ExtentRanges rest, SparePieces spare, int max) {
         int pieces = 1;
-        while (pieces < max
-                && rest.remainingForOneRead() > (long) pieces * ReadBudget.PIECE_BYTES
-                && channels.readBudget().takeSpare(user)) {
+        while (pieces < max && rest.remainingForOneRead() > (long) pieces * ReadBudget.PIECE_BYTES && spare.take()) {
             pieces++;
         }
         return pieces;

@@ -8,6 +8,10 @@ import io.moorage.protocol.v1.ErrorDetail;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.WriteExtentRequest;
 import io.moorage.protocol.v1.WriteExtentResponse;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.CompositeByteBuf;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The stream of an {@link ExtentUpload} to one replica. The upload's monitor guards all fields, and is notified of each
@@ -19,6 +23,7 @@ final class UploadStream implements ClientResponseObserver<BulkMessage<WriteExte
     private ClientCallStreamObserver<BulkMessage<WriteExtentRequest>> call;
     private ErrorDetail failure;
     private boolean ended;
+    private CountDownLatch drained = new CountDownLatch(0);
 
     UploadStream(ExtentUpload upload, Member member) {
         this.upload = upload;
@@ -42,8 +47,36 @@ final class UploadStream implements ClientResponseObserver<BulkMessage<WriteExte
         return failure;
     }
 
-    void send(BulkMessage<WriteExtentRequest> request) {
-        call.onNext(request);
+    /** @param isWatched whether {@link #isDrained} is to be false while the connection holds the message's bytes */
+    void send(BulkMessage<WriteExtentRequest> request, boolean isWatched) {
+        if (!isWatched) {
+            call.onNext(request);
+            return;
+        }
+        CountDownLatch freed = new CountDownLatch(1);
+        drained = freed;
+        ByteBuf watched = new CompositeByteBuf(
+                BulkMessage.BUFFERS, true, 1, request.data().retainedSlice()) {
+            @Override
+            protected void deallocate() {
+                super.deallocate();
+                freed.countDown();
+            }
+        };
+        try {
+            call.onNext(new BulkMessage<>(request.fields(), watched));
+        } finally {
+            watched.release();
+        }
+    }
+
+    boolean isDrained() {
+        return drained.getCount() == 0;
+    }
+
+    /** For the writing thread, without the upload's monitor. */
+    boolean awaitDrained(long nanos) throws InterruptedException {
+        return drained.await(nanos, TimeUnit.NANOSECONDS);
     }
 
     /** Tells the replica that no more extents follow. */

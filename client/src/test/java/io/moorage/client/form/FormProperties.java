@@ -1,6 +1,7 @@
 package io.moorage.client.form;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import io.moorage.client.MoorageException;
@@ -126,6 +127,39 @@ class FormProperties {
             } catch (MoorageException e) {
                 assertThat(e.code()).isEqualTo(ErrorCode.ERROR_CODE_CORRUPT);
             }
+        }
+    }
+
+    @Property(tries = 30, seed = "1")
+    void anExtentThatIsReadInWindowsIsStillComparedWithItsChecksum(@ForAll long seed, @ForAll boolean isDamaged) {
+        Random random = new Random(seed);
+        byte[] plain = content(random);
+        Encoded encoded = encode(encoder(1, true), plain);
+        Extent extent = encoded.extent.toBuilder()
+                .setCrc32C(encoded.extent.getCrc32C() + (isDamaged ? 1 : 0))
+                .build();
+        ExtentDecoder decoder = new ExtentDecoder((ranges, out) -> {
+            for (Extent range : ranges) {
+                out.write(encoded.stored, range.getOffset(), range.getLength());
+            }
+        });
+        ByteArrayOutputStream read = new ByteArrayOutputStream();
+        Throwable failure = catchThrowable(() -> {
+            while (read.size() < plain.length) {
+                int length = Math.min(plain.length - read.size(), 1 + random.nextInt(3 * FRAME));
+                decoder.read(
+                        List.of(extent.toBuilder()
+                                .setOffset(read.size())
+                                .setLength(length)
+                                .build()),
+                        read);
+            }
+        });
+        if (isDamaged) {
+            assertThat(failure).hasMessageContaining("decodes to other bytes");
+        } else {
+            assertThat(failure).isNull();
+            assertThat(read.toByteArray()).isEqualTo(plain);
         }
     }
 

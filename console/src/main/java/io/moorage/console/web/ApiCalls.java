@@ -115,7 +115,13 @@ public final class ApiCalls {
             request.setWaitsForRateLimits(
                     waitsForRateLimits && request.getContentLengthLong() == 0 && waitedSeconds < MAX_WAIT_SECONDS);
             CapturedResponse response = sink == null ? request.capture(exchange) : request.stream(exchange, sink);
-            if (!request.mustBeRepeated() || response.streamedBytes() > 0) {
+            // A stream is a part of an archive, which must not be cut for load once it has begun.
+            boolean waitsForMemory = sink != null
+                    && exchange.context().res().isCommitted()
+                    && waitedSeconds < MAX_WAIT_SECONDS
+                    && response.getStatus() == 503
+                    && ApiException.of(503, response.body(), "").code().equals("slow-down");
+            if (!(request.mustBeRepeated() || waitsForMemory) || response.streamedBytes() > 0) {
                 return response;
             }
             try {

@@ -39,7 +39,7 @@ public record BulkMessage<T extends Message>(T fields, ByteBuf data) {
             0,
             1,
             8192,
-            Runtime.getRuntime().maxMemory() < 200 << 20 ? 9 : 10,
+            SIZE.isSmall() ? 9 : 10,
             PooledByteBufAllocator.defaultSmallCacheSize(),
             PooledByteBufAllocator.defaultNormalCacheSize(),
             false,

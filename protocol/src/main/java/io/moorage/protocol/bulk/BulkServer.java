@@ -12,6 +12,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.moorage.protocol.MemoryLimit;
 import io.moorage.protocol.ProcessSize;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
@@ -32,8 +33,6 @@ import org.jspecify.annotations.Nullable;
 public final class BulkServer implements AutoCloseable {
 
     private static final Metadata.Key<String> OFFER = Metadata.Key.of("moorage-bulk", Metadata.ASCII_STRING_MARSHALLER);
-
-    private static final int MAX_SEND_BYTES = 256 << 20;
 
     /** The servers that take calls of this process, by their addresses. */
     private static final Map<String, BulkServer> IN_PROCESS = new ConcurrentHashMap<>();
@@ -58,8 +57,8 @@ public final class BulkServer implements AutoCloseable {
                 service,
                 executors,
                 tls,
-                new ReceiveBudget(ProcessSize.current().receiveBytes()),
-                new SendBudget((int) Math.min(ProcessSize.current().scarceBytes() / 2, MAX_SEND_BYTES)),
+                new ReceiveBudget(ProcessSize.current().bytes(MemoryLimit.RECEIVED_DATA)),
+                new SendBudget(ProcessSize.current().sharedBytes(MemoryLimit.SENT_DATA)),
                 BulkConnection.HEARTBEAT_PERIOD);
     }
 

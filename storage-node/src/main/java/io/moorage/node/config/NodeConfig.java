@@ -1,7 +1,8 @@
 package io.moorage.node.config;
 
-import com.google.common.primitives.Longs;
 import io.moorage.protocol.InProcess;
+import io.moorage.protocol.MemoryLimit;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.config.ConfigException;
@@ -95,23 +96,7 @@ public record NodeConfig(
             int maxBatchCommands,
             int maxBatchBytes,
             int maxInFlightBatches,
-            long maxQueuedBytes) {
-        /**
-         * Returns the default size of a log file: a 64th of the heap, from 1 to 32 MiB. Ratis keeps two files of each replica on the heap,
-         * where the smallest entries take four times their size.
-         */
-        public static long defaultSegmentBytes(long heapBytes) {
-            return Longs.constrainToRange(Math.round(heapBytes / 64.0 / MIB), 1, 32) * MIB;
-        }
-
-        /**
-         * Returns the default number of entries between snapshots. Ratis keeps about 220 bytes of each entry on the heap until a snapshot
-         * purges it, so these entries take at most a 45th of the heap for each replica.
-         */
-        static long defaultSnapshotEntries(long heapBytes) {
-            return Math.min(50_000, heapBytes / 10_000);
-        }
-    }
+            long maxQueuedBytes) {}
 
     /**
      * @param blockCacheBytes RocksDB block cache, shared by all groups
@@ -161,7 +146,7 @@ public record NodeConfig(
 
     private static NodeConfig build(ConfigSource settings) {
         String bind = settings.text("network.bind", "0.0.0.0", "Address to listen on.");
-        long heapBytes = Runtime.getRuntime().maxMemory();
+        ProcessSize size = ProcessSize.current();
         return new NodeConfig(
                 new Node(
                         name(settings),
@@ -232,7 +217,7 @@ public record NodeConfig(
                                 "Log that a restart replays at most, plus the writes during the last flush."),
                         settings.number(
                                 "raft.snapshot-log-entries",
-                                Raft.defaultSnapshotEntries(heapBytes),
+                                size.entriesBetweenSnapshots(),
                                 100,
                                 Long.MAX_VALUE,
                                 "Entries between two Raft snapshots, after which older log files are"
@@ -250,7 +235,7 @@ public record NodeConfig(
                                         + " date, each snapshot deletes the log up to the previous one, and a node that stops keeps only its last log file."),
                         settings.size(
                                 "raft.log-segment-bytes",
-                                Raft.defaultSegmentBytes(heapBytes),
+                                size.logFileBytes(),
                                 MIB,
                                 1024 * MIB,
                                 "Size of a log file. Logs are deleted in whole files, and each replica keeps two on"
@@ -271,7 +256,7 @@ public record NodeConfig(
                                         + " 256 KiB wait."),
                         settings.size(
                                 "raft.max-queued-bytes",
-                                32 * MIB,
+                                size.bytes(MemoryLimit.QUEUED_COMMANDS),
                                 MIB,
                                 1024 * MIB,
                                 "Commands that may wait in each group. Beyond this, clients get slow-down.")),

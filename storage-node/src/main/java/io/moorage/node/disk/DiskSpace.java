@@ -192,6 +192,14 @@ public final class DiskSpace {
         }
     }
 
+    /** Like {@link #requireRoom}, by the file system's present free space. */
+    public void requireRoomNow() throws IOException {
+        long freeBytes = freeNow.bytes();
+        if (!hasRoom(freeBytes)) {
+            throw diskFull(freeBytes, reserveBytes(freeBytes));
+        }
+    }
+
     /** Measures anew near an eviction threshold, because the writes of one second can exceed the margin. */
     private long recentFreeBytes() {
         long freeBytes = free.get();

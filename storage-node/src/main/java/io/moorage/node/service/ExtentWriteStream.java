@@ -24,6 +24,12 @@ import java.util.UUID;
  * {@link #onNext} returns, so that its flow-control window bounds the memory.
  */
 final class ExtentWriteStream implements StreamObserver<BulkMessage<WriteExtentRequest>> {
+    /**
+     * Disk space is reserved for so many messages at a time. A crowd of slow clients would otherwise make the disk look full by the
+     * lengths that they have announced.
+     */
+    private static final int PROMISED_MESSAGES = 8;
+
     private final RaftHost raft;
     private final DiskSpace space;
 
@@ -31,6 +37,9 @@ final class ExtentWriteStream implements StreamObserver<BulkMessage<WriteExtentR
     private ExtentWriter current;
     /** Disk space that is still reserved for the current extent, see {@link DiskSpace#promise}. */
     private long promised;
+
+    /** The part of the current extent's capacity for which no space was reserved yet. */
+    private long unpromised;
 
     private int unacknowledged;
     private boolean halfClosed;
@@ -59,6 +68,7 @@ final class ExtentWriteStream implements StreamObserver<BulkMessage<WriteExtentR
             if (request.hasOpen()) {
                 open(request.getOpen());
             }
+            promise(message.data().readableBytes(), request.hasOpen());
             if (request.hasFinish()) {
                 finish(request, data);
             } else if (!data.isEmpty()) {
@@ -82,12 +92,29 @@ final class ExtentWriteStream implements StreamObserver<BulkMessage<WriteExtentR
         ExtentKey key = new ExtentKey(open.getVolumeId(), open.getIdHigh(), open.getIdLow());
         current = raft.replica(group).extents().create(key, open.getCapacity());
         synchronized (this) {
-            promised = open.getCapacity();
-            space.promise(promised);
+            unpromised = open.getCapacity();
             if (failed) {
                 // The previous extent failed a moment ago.
                 abortCurrent();
             }
+        }
+    }
+
+    /** Reserves space for the next messages, unless this one has some. */
+    private void promise(int messageBytes, boolean isFirst) throws IOException {
+        synchronized (this) {
+            if (promised >= messageBytes || current == null) {
+                return;
+            }
+        }
+        if (!isFirst) {
+            space.requireRoomNow();
+        }
+        synchronized (this) {
+            long more = current == null ? 0 : Math.min(unpromised, (long) PROMISED_MESSAGES * messageBytes);
+            unpromised -= more;
+            promised += more;
+            space.promise(more);
         }
     }
 

@@ -18,6 +18,8 @@ import io.moorage.node.store.ValuePages;
 import io.moorage.node.store.command.CommandValidator;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.CommandTraits;
+import io.moorage.protocol.MemoryLimit;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.WaitingAnswers;
 import io.moorage.protocol.v1.Answer;
@@ -76,7 +78,8 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
     private final Executor reads;
     private final Executor answers;
     private final FeedCalls feed;
-    private final WaitingAnswers waiting = new WaitingAnswers();
+    private final WaitingAnswers waiting =
+            new WaitingAnswers(ProcessSize.current().sharedBytes(MemoryLimit.SENT_ANSWERS));
 
     /**
      * @param reads runs reads, which block until the log is applied

@@ -1,5 +1,7 @@
 package io.moorage.node.store;
 
+import io.moorage.protocol.MemoryLimit;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.v1.Result;
 import java.util.ArrayList;
@@ -10,16 +12,22 @@ import org.jspecify.annotations.NullMarked;
  * Collects the results of one log entry. A thousand short transactions can each return 4 MiB, and an entry that exhausts the heap would do
  * so on every replica and after every restart.
  *
- * <p>So the values may take an eighth of the heap. Further transactions are answered without theirs, like a repeated request whose first
+ * <p>So the values may take only {@link MemoryLimit#ENTRY_RESULTS}. Further transactions are answered without theirs, like a repeated request whose first
  * answer is no longer kept. The replicated state does not depend on that limit.
  */
 @NullMarked
 final class EntryResults {
+    private static final long MAX_BYTES = ProcessSize.current().bytes(MemoryLimit.ENTRY_RESULTS);
+
     private final List<Result> results = new ArrayList<>();
     private long bytesLeft;
 
-    EntryResults(long heapBytes) {
-        this.bytesLeft = heapBytes / 8;
+    EntryResults() {
+        this(MAX_BYTES);
+    }
+
+    EntryResults(long maxBytes) {
+        this.bytesLeft = maxBytes;
     }
 
     void add(Result result) {

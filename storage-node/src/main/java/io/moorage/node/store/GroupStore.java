@@ -285,7 +285,7 @@ public final class GroupStore implements AutoCloseable {
         Position next = new Position(term, index, timeMs, leaseMs, 0, position.indexOffset());
         ApplyContext context = new ApplyContext(transaction, volumes, leases, sessions, next, format, pageFanOut);
         try {
-            EntryResults results = new EntryResults(Runtime.getRuntime().maxMemory());
+            EntryResults results = new EntryResults();
             String divergence = null;
             for (int i = 0; i < batch.getCommandsCount(); i++) {
                 Command command = batch.getCommands(i);

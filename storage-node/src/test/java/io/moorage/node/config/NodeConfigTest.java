@@ -3,6 +3,7 @@ package io.moorage.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.moorage.protocol.ProcessSize;
 import io.moorage.protocol.config.ConfigException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,8 +34,9 @@ class NodeConfigTest {
     @ParameterizedTest
     @CsvSource({"16, 1, 1677", "123, 2, 12897", "494, 8, 50000", "65536, 32, 50000"})
     void logOnTheHeapShrinksWithTheHeap(long heapMiB, long segmentMiB, long snapshotEntries) {
-        assertThat(NodeConfig.Raft.defaultSegmentBytes(heapMiB << 20)).isEqualTo(segmentMiB << 20);
-        assertThat(NodeConfig.Raft.defaultSnapshotEntries(heapMiB << 20)).isEqualTo(snapshotEntries);
+        ProcessSize size = new ProcessSize(2, heapMiB << 20, heapMiB << 19, false);
+        assertThat(size.logFileBytes()).isEqualTo(segmentMiB << 20);
+        assertThat(size.entriesBetweenSnapshots()).isEqualTo(snapshotEntries);
     }
 
     @Test

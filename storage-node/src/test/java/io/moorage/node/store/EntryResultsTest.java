@@ -23,7 +23,7 @@ class EntryResultsTest {
 
     @Test
     void valuesBeyondAnEighthOfTheHeapAreLeftOutAndReportedAsLost() {
-        EntryResults results = new EntryResults(8 * 1_050_000);
+        EntryResults results = new EntryResults(1_050_000);
         List<Result> whole = IntStream.range(0, 40)
                 .mapToObj(version -> read(version, version % 2 == 0 ? 100_000 : 3000))
                 .toList();

@@ -33,8 +33,8 @@ import software.amazon.awssdk.services.s3.S3Client;
 class S3InterruptedTest {
     private static final String BUCKET = "interrupted";
     private static final int SIZE = 12 << 20;
-    /** The largest heap has room for 128 documents of 8 MiB. */
-    private static final int MAX_DOCUMENTS = 160;
+    /** The largest heap has room for 43 documents of 8 MiB. */
+    private static final int DOCUMENTS = 48;
 
     private static S3Client s3;
     private static long expected;
@@ -106,49 +106,64 @@ class S3InterruptedTest {
         }
     }
 
-    /**
-     * DeleteObjects has documents of up to 8 MiB; all requests together may hold a sixth of the heap. The server may be another process
-     * with another heap, so the test adds documents until it refuses.
-     */
+    /** DeleteObjects has documents of up to 8 MiB. Those that do not fit into the memory wait for it, and are refused after 15 s. */
     @Test
     void documentsThatDoNotEndCannotFillTheMemory() throws Exception {
         String path = "/" + BUCKET + "?delete";
         byte[] large = new byte[8 << 20];
         byte[] largeHead = head("POST", path, large);
-        byte[] small = "<Delete><Object><Key>absent</Key></Object></Delete>".getBytes(StandardCharsets.UTF_8);
+        String key = "<Object><Key>absent</Key></Object>";
+        byte[] small = ("<Delete>" + key + "</Delete>").getBytes(StandardCharsets.UTF_8);
+        byte[] medium = ("<Delete>" + key.repeat(900) + "</Delete>").getBytes(StandardCharsets.UTF_8);
         List<Socket> open = new ArrayList<>();
         try {
-            SignedHttp.Answer answer;
-            do {
-                assertThat(open)
-                        .as("documents that were sent without a refusal")
-                        .hasSizeLessThan(MAX_DOCUMENTS);
+            for (int i = 0; i < DOCUMENTS; i++) {
                 Socket socket = new Socket("127.0.0.1", S3Fixture.port());
                 open.add(socket);
                 write(socket, largeHead, largeHead.length);
-                write(socket, large, large.length - MAX_DOCUMENTS - 1);
+                write(socket, large, 64 << 10);
+            }
+            assertThat(alice.send("POST", path, small, Map.of()).status()).isEqualTo(200);
+
+            List<Socket> answered = new ArrayList<>();
+            await().atMost(Duration.ofSeconds(60)).until(() -> {
                 for (Socket each : open) {
                     // The server would close an idle connection, and free its memory.
                     write(each, large, 1);
+                    if (each.getInputStream().available() > 0) {
+                        answered.add(each);
+                    }
                 }
-                answer = alice.send("POST", path, small, Map.of());
-            } while (answer.status() == 200);
-            assertThat(answer.status() + answer.code()).isEqualTo("503SlowDown");
-            assertThat(answer.header("Retry-After")).isEqualTo("1");
+                return !answered.isEmpty();
+            });
+            assertThat(readUntil(answered.get(0), "</Error>"))
+                    .startsWith("HTTP/1.1 503")
+                    .contains("Retry-After: 1\r\n", "<Code>SlowDown</Code>", "bodies");
         } finally {
             for (Socket socket : open) {
                 socket.close();
             }
         }
-        await().atMost(Duration.ofSeconds(20))
-                .until(() -> alice.send("POST", path, small, Map.of()).status() == 200);
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> alice.send("POST", path, medium, Map.of()).status() == 200);
+    }
+
+    private static String readUntil(Socket socket, String end) throws IOException {
+        socket.setSoTimeout(30_000);
+        StringBuilder text = new StringBuilder();
+        while (text.indexOf(end) < 0) {
+            int next = socket.getInputStream().read();
+            assertThat(next).as("the byte after: %s", text).isNotNegative();
+            text.append((char) next);
+        }
+        return text.toString();
     }
 
     private static void write(Socket socket, byte[] bytes, int length) throws IOException {
         try {
             socket.getOutputStream().write(bytes, 0, length);
         } catch (SocketException e) {
-            // The server has refused this document, perhaps because a small one had taken the room for its end.
+            // The server has refused this document.
         }
     }
 

@@ -30,7 +30,7 @@ import java.util.Set;
  * buffer. Callers must not commit anything before the stream has ended without an exception. Not thread-safe.
  */
 final class AwsChunkedInputStream extends BulkInputStream {
-    private static final int BUFFER_BYTES = 16 * 1024;
+    private static final int BUFFER_BYTES = 1024;
     private static final int MAX_CHUNK_HEADER_BYTES = 4 * 1024;
     /** Of all trailers together. */
     private static final int MAX_TRAILER_BYTES = 16 * 1024;

@@ -2,6 +2,7 @@ package io.moorage.api.s3.encryption;
 
 import io.moorage.api.s3.body.BulkInputStream;
 import io.moorage.client.EntryReader;
+import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.form.FrameCipher;
 import io.moorage.protocol.AesGcm;
 import io.moorage.protocol.v1.Entry;
@@ -46,15 +47,14 @@ final class EncryptedStream {
         return SALT_BYTES + plainSize + TAG_BYTES * segments(plainSize);
     }
 
-    /** Encrypts what it reads from another stream. Buffers two segments. Not thread-safe. */
-    static final class Encrypting extends BulkInputStream {
+    /** Encrypts what it reads from another stream. Buffers one segment. Not thread-safe. */
+    static final class Encrypting extends BulkInputStream implements BodyBuffer.BufferedSource {
         private final InputStream plain;
         private final FrameCipher cipher;
-        private final byte[] encrypted = new byte[ENCRYPTED_SEGMENT_BYTES];
-        /** Plain text of the next segment; null before the first. */
-        private byte[] next;
+        /** The first byte of the next segment; -1 before the first segment. */
+        private int next = -1;
 
-        /** Bytes to return next: the salt, then {@link #encrypted}. */
+        /** Bytes to return next: the salt, then one encrypted segment. */
         private byte[] window;
 
         private int position;
@@ -84,22 +84,27 @@ final class EncryptedStream {
             return n;
         }
 
-        /** Reads one segment ahead, because a segment must know whether it is the last. */
+        /** Reads one byte ahead, because a segment must know whether it is the last. */
         private boolean encryptNext() throws IOException {
             if (ended) {
                 return false;
             }
-            byte[] current = next == null ? plain.readNBytes(SEGMENT_BYTES) : next;
-            next = current.length < SEGMENT_BYTES ? new byte[0] : plain.readNBytes(SEGMENT_BYTES);
+            window = new byte[SEGMENT_BYTES];
+            int length = 0;
+            if (next >= 0) {
+                window[length++] = (byte) next;
+            }
+            length += plain.readNBytes(window, length, SEGMENT_BYTES - length);
             // An UploadBody verifies its digests when its end is read.
-            if (current.length < SEGMENT_BYTES && plain.read() >= 0) {
+            next = plain.read();
+            if (length < SEGMENT_BYTES && next >= 0) {
                 throw new IllegalStateException("the stream returned data after its end");
             }
-            ended = next.length == 0;
-            ByteBuffer out = ByteBuffer.wrap(encrypted);
-            cipher.encrypt(segment, ended, ByteBuffer.wrap(current), out);
+            ended = next < 0;
+            ByteBuffer out = ByteBuffer.allocate(length + TAG_BYTES);
+            cipher.encrypt(segment, ended, ByteBuffer.wrap(window, 0, length), out);
             end = out.position();
-            window = encrypted;
+            window = out.array();
             position = 0;
             segment++;
             return true;
@@ -147,6 +152,12 @@ final class EncryptedStream {
                 from = first.segmentStart();
             }
             stored.transferTo(from, last.segmentEnd() - from, new Decrypting(out, key, sizes, first, cipher, length));
+        }
+
+        @Override
+        public void checkReachable(long offset, long length) throws IOException {
+            long from = position(offset).segmentStart();
+            stored.checkReachable(from, position(offset + length - 1).segmentEnd() - from);
         }
 
         /** Finds the segment that holds a plain byte. */

@@ -58,7 +58,8 @@ public final class S3Exception extends HttpError {
             case ERROR_CODE_TOO_LARGE -> new S3Exception(S3ErrorCode.ENTITY_TOO_LARGE, e.getMessage());
             case ERROR_CODE_CONFLICT -> new S3Exception(S3ErrorCode.OPERATION_ABORTED);
             case ERROR_CODE_UPLOAD_EXPIRED -> new S3Exception(S3ErrorCode.REQUEST_TIMEOUT, e.getMessage());
-            case ERROR_CODE_SLOW_DOWN -> new S3Exception(S3ErrorCode.SLOW_DOWN);
+            case ERROR_CODE_SLOW_DOWN ->
+                slowDown(e.getMessage() + (e.mayHaveTakenEffect() ? "; the request may have taken effect" : ""));
             case ERROR_CODE_INVALID_ARGUMENT -> new S3Exception(S3ErrorCode.INVALID_ARGUMENT, e.getMessage());
             case ERROR_CODE_INTERNAL, ERROR_CODE_UNSPECIFIED, UNRECOGNIZED ->
                 new S3Exception(S3ErrorCode.INTERNAL_ERROR);
@@ -67,6 +68,11 @@ public final class S3Exception extends HttpError {
                         S3ErrorCode.SERVICE_UNAVAILABLE,
                         e.getMessage() + (e.mayHaveTakenEffect() ? "; the request may have taken effect" : ""));
         };
+    }
+
+    /** Returns SlowDown with the words of AWS, and then the reason, which names a limit. */
+    public static S3Exception slowDown(String reason) {
+        return new S3Exception(S3ErrorCode.SLOW_DOWN, "Please reduce your request rate: " + reason + ".");
     }
 
     /** Adds an element to the error document. */

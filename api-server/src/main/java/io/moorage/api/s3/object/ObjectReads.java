@@ -12,7 +12,6 @@ import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.client.EntryReader;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -36,11 +35,8 @@ public final class ObjectReads {
     public void get(S3Exchange exchange, Bucket bucket) throws IOException {
         try (EntryReader reader = ObjectLookup.open(exchange, bucket)) {
             ByteRange range = respondHeaders(exchange, bucket, new StoredObject(reader.entry()));
-            OutputStream out = exchange.http().responseStream(range.length());
-            encryption
-                    .decrypt(reader, CustomerKey.ofObject(exchange.headers()))
-                    .transferTo(range.offset(), range.length(), out);
-            out.flush();
+            EntryReader plain = encryption.decrypt(reader, CustomerKey.ofObject(exchange.headers()));
+            exchange.http().download(plain, range.offset(), range.length());
         }
     }
 
