@@ -144,7 +144,7 @@ def choose_stores(options: argparse.Namespace, plan: Plan, work: Path) -> list[S
     stores = [store for store in stores if any(plan.measures(store, row) for row in plan.rows)]
     if not stores:
         raise BenchError(
-            "nothing to measure: etcd has only key rows, nginx only get rows, and the rows *-large and list-100k are only warm"
+            "nothing to measure: etcd has only key rows, nginx only get rows, and the rows *-large and list-* are only warm"
         )
     return stores
 

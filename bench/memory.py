@@ -1,18 +1,21 @@
 #!/usr/bin/env python3
-"""Checks that each program lives within its memory under 400 clients, however many cores the machine seems to have.
+"""Checks that each program lives within its memory under many clients, however many cores the machine seems to have.
 
-The clients write and read over REST and S3, or through a mount, while the mover makes a backup. Over HTTP, most of them first stall
+In the load `busy`, 400 clients write and read over REST and S3, or through a mount, while the mover makes a backup. Over HTTP, most of them first stall
 in a long download. Then all of them send short requests that need much memory: transactions, reads of long values, and S3 copies.
+The load `crowd` draws thousands of slow and stalling clients from a seed, below and above the stated limits; see comparison/crowd.py.
 Overload may be answered with 503. The check fails for any other error, wrong bytes, an OutOfMemoryError in a log, a process that
 ends, more anonymous memory than the limit of the program's container, or copies that are not whole soon afterwards.
-Needs Linux, Python 3.10, and FUSE for the mount.
+Needs Linux, Python 3.11, and FUSE for the mount.
 """
 
 import argparse
+import asyncio
 import contextlib
 import http.client
 import json
 import os
+import random
 import re
 import sys
 import tempfile
@@ -26,6 +29,7 @@ from pathlib import Path
 
 from compare import CHECKOUT, launcher, names, number
 from comparison import BenchError
+from comparison.crowd import VOLUMES, Crowd, Target
 from comparison.moorage import Moorage, ObjectsAndKeys
 from comparison.request import HOST, Request
 from comparison.rows import KIB, MIB, Api
@@ -37,6 +41,7 @@ SIZES = (8 * MIB, MIB, 60 * KIB, 4 * KIB)
 CONTENT = memoryview(os.urandom(max(SIZES) + MIB))
 # Together they exceed the cache of an API server.
 LONG_FILES = 25
+LOADS = ("busy", "crowd")
 STALL_SECONDS = 10
 REQUEST_SECONDS = 120
 HEALING_SECONDS = 120
@@ -53,6 +58,7 @@ class Setup:
     java_options: str = ""
     variables: dict[str, str] = field(default_factory=dict)
     through_mount: bool = False
+    loads: tuple[str, ...] = LOADS
 
 
 # The buffers of the pods of API servers and movers, which are smaller than those of a storage node. Pods do not shrink when idle.
@@ -66,8 +72,21 @@ SETUPS = {
     "up-smallest": Setup({}, 128),
     "serve": Setup({"serve": 768}, None, "-XX:MaxRAM=768m"),
     "serve-smallest": Setup({"serve": 512}, None, "-XX:MaxRAM=512m"),
-    "mount": Setup({"daemon": 400}, None, through_mount=True),
+    "serve-tls": Setup({"serve": 1024}, None, "-XX:MaxRAM=1g", {"MOORAGE_TLS": "true"}, loads=("crowd",)),
+    "mount": Setup({"daemon": 400}, None, through_mount=True, loads=("busy",)),
 }
+
+
+class Cluster(Moorage):
+    def create_user(self) -> tuple[str, str]:
+        return self.create_user_with("--grant", "*:Admin", "--cluster-role", "Admin")
+
+
+class ServeWithTls(Serve):
+    def connect(self, port: int, access_key: str, secret_key: str, *, create_bucket: bool) -> None:
+        self._access = (port, access_key, secret_key)
+        probe = Crowd(Target(self.port, port, access_key, secret_key, has_tls=True))
+        self.retry(lambda: asyncio.run(probe.send("PUT", f"/{BUCKET}/ready", b"1")))
 
 
 @dataclass
@@ -179,6 +198,13 @@ def watch(pids: dict[str, int], outcome: Outcome) -> None:
             outcome.faults.add(f"{name} has ended")
 
 
+def finish(tasks: list[Future[None]], store: ObjectsAndKeys, outcome: Outcome) -> None:
+    while not all(task.done() for task in tasks):
+        watch(store.pids, outcome)
+        time.sleep(0.2)
+    outcome.faults.update(repr(task.exception())[:300] for task in tasks if task.exception())
+
+
 @contextlib.contextmanager
 def mounted(store: ObjectsAndKeys, program: str) -> Iterator[Path]:
     path = store.directory / "mount"
@@ -220,16 +246,19 @@ def load(store: ObjectsAndKeys, setup: Setup, options: argparse.Namespace, outco
             time.sleep(options.seconds / 2)
             store.run(program, "backup", "create", "work" if mount else BUCKET, f"--to=file://{store.directory}/backup")
 
-        def finish(tasks: list[Future[None]]) -> None:
-            while not all(task.done() for task in tasks):
-                watch(store.pids, outcome)
-                time.sleep(0.2)
-            outcome.faults.update(repr(task.exception())[:300] for task in tasks if task.exception())
-
-        finish([threads.submit(back_up), *(threads.submit(use, client) for client in range(options.clients))])
+        finish([threads.submit(back_up), *(threads.submit(use, client) for client in range(options.clients))], store, outcome)
         for request in [] if mount else costly_requests(store):
             until = time.monotonic() + options.seconds / 6
-            finish([threads.submit(repeat, request(client), until, outcome) for client in range(options.clients)])
+            tasks = [threads.submit(repeat, request(client), until, outcome) for client in range(options.clients)]
+            finish(tasks, store, outcome)
+
+
+def gather_crowd(store: ObjectsAndKeys, options: argparse.Namespace, outcome: Outcome) -> None:
+    for volume, settings in VOLUMES.items():
+        store.run(str(options.moorage), "volume", "create", volume, *settings)
+    crowd = Crowd(Target(store.port, *store.s3_access(), has_tls=isinstance(store, ServeWithTls)), outcome.answers, outcome.faults)
+    with ThreadPoolExecutor(1) as thread:
+        finish([thread.submit(asyncio.run, crowd.run(options.seed, options.seconds / 4))], store, outcome)
 
 
 def await_whole_copies(store: ObjectsAndKeys, program: str, volume: str) -> None:
@@ -254,23 +283,28 @@ def check(setup: Setup, cores: int, directory: Path, options: argparse.Namespace
     }
     store: ObjectsAndKeys
     if setup.heap_mib:
-        store = Moorage(directory, options.port_base, "Moorage", options.moorage, 3, variables)
+        store = Cluster(directory, options.port_base, "Moorage", options.moorage, 3, variables)
         store.up_options = (f"--heap={setup.heap_mib}",)
     else:
-        store = Serve(directory, options.port_base, options.moorage, variables)
+        store = (ServeWithTls if "MOORAGE_TLS" in variables else Serve)(directory, options.port_base, options.moorage, variables)
     outcome = Outcome()
+    loads = set(setup.loads) & set(options.loads)
     directory.mkdir()
     try:
         store.version()
         store.require_free_ports()
         store.start()
-        load(store, setup, options, outcome)
-        await_whole_copies(store, str(options.moorage), "work" if setup.through_mount else BUCKET)
+        if "busy" in loads:
+            load(store, setup, options, outcome)
+            await_whole_copies(store, str(options.moorage), "work" if setup.through_mount else BUCKET)
+        if "crowd" in loads:
+            gather_crowd(store, options, outcome)
+            await_whole_copies(store, str(options.moorage), "usual")
     except (BenchError, OSError) as error:
         outcome.faults.add(str(error))
     finally:
         store.stop()
-    if not any(answer.startswith("PUT 2") for answer in outcome.answers):
+    if not any(answer.startswith(("PUT 2", "upload served")) for answer in outcome.answers):
         outcome.faults.add("nothing was stored")
     for log in (*directory.glob("**/*.log"), *directory.glob("**/*.out")):
         if FAILED_ALLOCATION.search(log.read_text(errors="replace")):
@@ -286,6 +320,8 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
     add("--setups", type=names(SETUPS), default=list(SETUPS), help=f"of {', '.join(SETUPS)} (default: all)")
+    add("--loads", type=names(LOADS), default=list(LOADS), help=f"of {', '.join(LOADS)} (default: both)")
+    add("--seed", type=int, default=random.getrandbits(32), help="of the crowds (default: a new one)")
     add("--cores", type=number(int, 1, 1024), nargs="+", default=[2, 64, 192], help="pretended (default: %(default)s)")
     add("--clients", type=number(int, 1, 2000), default=400, help="(default: %(default)s)")
     add("--seconds", type=number(float, 1, 3600), default=60, help="length of each load (default: %(default)s)")
@@ -294,11 +330,11 @@ def main() -> int:
     add("--port-base", type=number(int, 1024, 32000), default=26000, help="first of 100 ports (default: %(default)s)")
     options = parser.parse_args()
     has_failed = False
-    for name in options.setups:
+    for name in (name for name in options.setups if set(SETUPS[name].loads) & set(options.loads)):
         for cores in options.cores:
             with tempfile.TemporaryDirectory(prefix="moorage-memory-") as work:
                 outcome = check(SETUPS[name], cores, Path(work) / "store", options)
-                print(f"{name} with {cores} cores: {'FAILED' if outcome.faults else 'passed'}")
+                print(f"{name} with {cores} cores and seed {options.seed}: {'FAILED' if outcome.faults else 'passed'}")
                 print("  answers:", ", ".join(f"{count} × {it}" for it, count in sorted(outcome.answers.items())))
                 peaks = (f"{it} {mib} MiB, {outcome.peak_threads[it]} threads" for it, mib in outcome.peak_mib.items())
                 print("  peaks:", "; ".join(peaks), *(f"\n  {fault}" for fault in sorted(outcome.faults)), flush=True)

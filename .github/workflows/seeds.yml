@@ -22,7 +22,8 @@ jobs:
           - {name: health, run: bench/health.sh 3600 $RANDOM, root: true}
           # The default of 10 GB needs a larger disk than a runner is sure to have.
           - {name: large-state, run: bench/large-state.sh 2}
-          - {name: memory, run: bench/memory.py, root: true}
+          - {name: memory, run: bench/memory.py --loads busy, root: true}
+          - {name: memory-crowd, run: bench/memory.py --loads crowd --cores 2 192, root: true}
           - {name: mount-drill, run: bench/mount-drill.sh, root: true}
           - {name: mount-postgres, run: "PATH=/usr/lib/postgresql/16/bin:$PATH bench/mount-postgres.sh", root: true, packages: postgresql-16}
           - {name: nemesis, run: SEED=$RANDOM bench/nemesis.sh, root: true}

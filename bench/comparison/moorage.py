@@ -76,7 +76,9 @@ class Moorage(ObjectsAndKeys):
 
     def create_user(self) -> tuple[str, str]:
         """Returns the access key and the secret with which the requests are sent."""
-        rights = ("--grant", f"{BUCKET}:Admin", "--cluster-role", "Metrics")
+        return self.create_user_with("--grant", f"{BUCKET}:Admin", "--cluster-role", "Metrics")
+
+    def create_user_with(self, *rights: str) -> tuple[str, str]:
         printed = self.run(self._launcher, "user", "create", "bench", *rights)
         keys = dict(line.split("=", 1) for line in printed.splitlines() if "=" in line)
         return keys["AWS_ACCESS_KEY_ID"], keys["AWS_SECRET_ACCESS_KEY"]

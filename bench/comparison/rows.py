@@ -138,4 +138,5 @@ ROWS = (
     Row("mixed-10m", Api.OBJECTS, Operation.MIXED, 10 * MIB, 20, large_set=True, least_seconds=8),
     Row("mixed-64k", Api.OBJECTS, Operation.MIXED, 64 * KIB, 20, fixed_set=2500, least_seconds=3),
     Row("list-100k", Api.OBJECTS, Operation.LIST_ALL, KIB, 4, fixed_set=100_000, least_seconds=3),
+    Row("list-1m", Api.OBJECTS, Operation.LIST_ALL, 64, 4, by_default=False, fixed_set=1_000_000, least_seconds=3),
 )

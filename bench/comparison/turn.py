@@ -81,7 +81,7 @@ def build_s3load(tools: Path | None, directory: Path) -> str:
     go = (tools and shutil.which("go", path=tools.absolute() / "bin")) or shutil.which("go")
     if not go:
         raise BenchError(
-            "the rows mixed-* and list-100k need go, which is neither in --tools nor on the PATH; "
+            "the rows mixed-* and list-* need go, which is neither in --tools nor on the PATH; "
             "install it as docs/development/measure-speed.md says, or choose other --rows"
         )
     program = str(directory / "s3load")
