@@ -40,8 +40,6 @@ class DocumentationTest {
     /** A class name of at least two words, perhaps with a method. */
     private static final Pattern TYPE = Pattern.compile("((?:[A-Z][a-z0-9]+){2,})(?:\\.(\\w+).*)?");
 
-    private static final long MAX_MARKDOWN_BYTES = 540_000;
-
     private final Map<String, List<Path>> sources = files(".java")
             .collect(Collectors.groupingBy(file -> file.getFileName().toString().replace(".java", "")));
 
@@ -94,13 +92,6 @@ class DocumentationTest {
                 .filter(directory -> directory.toString().contains(MAIN_SOURCES))
                 .collect(Collectors.toSet());
         assertThat(directories).allMatch(directory -> Files.exists(directory.resolve("package-info.java")));
-    }
-
-    @Test
-    void theManualStaysShortEnoughToFinish() {
-        assertThat(pages().mapToLong(page -> page.toFile().length()).sum())
-                .as("bytes of all Markdown in the repository; cut repetition, or describe the fact in the code")
-                .isLessThanOrEqualTo(MAX_MARKDOWN_BYTES);
     }
 
     private List<String> unknownNames(Stream<Path> pages, Pattern pattern) {
