@@ -11,7 +11,7 @@
 
   <properties>
     <test.slow>
-      **/ApiServerTest.java, **/ConnectionsTest.java, **/DownloadTest.java, **/WebhookSenderTest.java, **/kubernetes/*Test.java,
+      **/ApiServerTest.java, **/ConnectionsTest.java, **/EntryDownloadTest.java, **/WebhookSenderTest.java, **/kubernetes/*Test.java,
       **/token/*Test.java
     </test.slow>
   </properties>

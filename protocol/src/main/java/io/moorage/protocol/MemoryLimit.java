@@ -41,6 +41,9 @@ public enum MemoryLimit {
     /** The names in one listing of an object store. */
     LISTED_NAMES(Kind.HEAP,    64, 1 << 30, 64, 1 << 30),
 
+    /** The part of a command's plan for which no temporary directory has room. */
+    PLAN(Kind.HEAP,            32, 1 << 30,  0,    0),
+
     /** A storage node's cache of small values. */
     VALUE_CACHE(Kind.HEAP,      4, 1 << 30,  2,    8),
     /** The default size of one file of a Raft log. Ratis keeps two files of each replica on the heap. */

@@ -37,6 +37,11 @@ public record ProcessSize(int machineCores, long heapBytes, long bufferBytes, bo
         return Runtime.getRuntime().maxMemory();
     }
 
+    /** Returns a limit of the heap without loading Netty, which would slow the start of a command. */
+    public static long bytesOfHeap(MemoryLimit limit) {
+        return limit.bytesOf(maxHeapBytes(), runsAllPrograms);
+    }
+
     /** Declares that this process is {@code moorage serve}. To be called before any of its parts starts. */
     public static void shareAmongAllPrograms() {
         runsAllPrograms = true;

@@ -29,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class Reasons {
-    /** Ends the reason of a stopped replica that does not open again by itself, even if it lacked only space. */
-    public static final String NEEDS_RESTART = "restart the node when the cause is fixed";
-
     /** Bounds the walk along causes, which may form a cycle. */
     private static final int MAX_CAUSES = 16;
 

@@ -8,6 +8,7 @@ import static io.moorage.protocol.MemoryLimit.DOWNLOADS;
 import static io.moorage.protocol.MemoryLimit.ENTRY_RESULTS;
 import static io.moorage.protocol.MemoryLimit.LISTED_NAMES;
 import static io.moorage.protocol.MemoryLimit.LOG_FILE;
+import static io.moorage.protocol.MemoryLimit.PLAN;
 import static io.moorage.protocol.MemoryLimit.QUEUED_COMMANDS;
 import static io.moorage.protocol.MemoryLimit.READ_AHEAD;
 import static io.moorage.protocol.MemoryLimit.READ_DATA;
@@ -94,6 +95,7 @@ class ProcessSizeTest {
 
     /** The limits that each program uses, and its buffers as a percentage of its heap. */
     enum Program {
+        COMMAND(100, List.of(List.of(PLAN))),
         API_SERVER(40, List.of(OF_CLIENT, OF_API)),
         /** The mover runs few uploads, so their blocks do not count. */
         MOVER(40, List.of(OF_CLIENT.subList(1, OF_CLIENT.size()), List.of(LISTED_NAMES))),

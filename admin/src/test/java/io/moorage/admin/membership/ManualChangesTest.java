@@ -9,7 +9,6 @@ import io.moorage.client.cluster.DamagedReplicas;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.Reasons;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ClosedLog;
 import io.moorage.protocol.v1.ErrorCode;
@@ -279,9 +278,8 @@ class ManualChangesTest {
     }
 
     @Test
-    void fullDiskNeedsARestartOnlyIfTheReplicaSaysSo() {
-        assertThat(adviceOnFullDisk("no space")).endsWith("continues by itself");
-        assertThat(adviceOnFullDisk("no space; " + Reasons.NEEDS_RESTART)).endsWith("then restart the node");
+    void adviceOnAFullDiskSaysWhenARestartIsNeeded() {
+        assertThat(adviceOnFullDisk("no space")).contains("continues by itself", "a restart if a salvage has failed");
     }
 
     private static String adviceOnFullDisk(String reason) {

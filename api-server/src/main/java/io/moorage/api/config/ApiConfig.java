@@ -376,19 +376,19 @@ public record ApiConfig(
                         number(
                                 settings,
                                 "limits.concurrent-requests",
-                                defaults.limits().concurrentRequests(),
+                                0,
                                 0,
                                 100_000,
                                 "Further requests get 503 with Retry-After, except for a reserve for users who"
-                                        + " run few. The default follows the memory."),
+                                        + " run few. By default, the limit follows the memory."),
                         number(
                                 settings,
                                 "limits.concurrent-uploads",
-                                defaults.limits().concurrentUploads(),
+                                0,
                                 0,
                                 10_000,
                                 "Further uploads wait, and get 503 at their deadline. They have the same reserve"
-                                        + " as requests. The default follows the memory."),
+                                        + " as requests. By default, the limit follows the memory."),
                         number(
                                 settings,
                                 "limits.min-bytes-per-second",

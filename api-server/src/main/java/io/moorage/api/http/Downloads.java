@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
 
-/** What the {@link Download}s of a server share: the places of those whose bytes move, and the count of the others. Thread-safe. */
+/** What the {@link EntryDownload}s of a server share: the places of those whose bytes move, and the count of the others. Thread-safe. */
 @NullMarked
 final class Downloads {
     /** From so many waiting downloads on, new ones are expected to be slow too. */

@@ -266,7 +266,7 @@ public final class HttpExchange {
         return allowance.pace(context.res().getOutputStream());
     }
 
-    /** Answers with a range of an entry, and sets the Content-Length; see {@link Download}. */
+    /** Answers with a range of an entry, and sets the Content-Length; see {@link EntryDownload}. */
     public void download(EntryReader reader, long offset, long length) throws IOException {
         download(new byte[0], reader, offset, length);
     }
@@ -276,7 +276,7 @@ public final class HttpExchange {
         String user = authorizer.principal().name();
         try (RequestMemory.Release entry = pipeline.memory.holdEntry(reader.entry(), user)) {
             allowance.beginResponse(length, isGet());
-            new Download(pipeline.memory.downloads, allowance, user, reader, offset, length).send(context, prefix);
+            new EntryDownload(pipeline.memory.downloads, allowance, user, reader, offset, length).send(context, prefix);
         }
     }
 

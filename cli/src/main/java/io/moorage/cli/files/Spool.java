@@ -2,6 +2,8 @@ package io.moorage.cli.files;
 
 import com.google.common.collect.Iterators;
 import io.moorage.cli.files.Scratch.Block;
+import io.moorage.protocol.MemoryLimit;
+import io.moorage.protocol.ProcessSize;
 import io.moorage.sdk.model.Wire;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
@@ -33,7 +35,7 @@ final class Spool<T> {
 
         /** The directories for temporary files are tried in their order. */
         Storage(List<Path> directories) {
-            this.scratch = new Scratch(directories, Runtime.getRuntime().maxMemory() / 4);
+            this.scratch = new Scratch(directories, ProcessSize.bytesOfHeap(MemoryLimit.PLAN));
         }
 
         private void append(Spool<?> spool, byte[] line) throws IOException {

@@ -2,7 +2,6 @@ package io.moorage.client.cluster;
 
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreFormat;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Emigrant;
@@ -60,16 +59,14 @@ public final class GroupSnapshot {
     public Optional<String> fullDisk() {
         return replicas.entrySet().stream()
                 .filter(replica -> replica.getValue().getState() == ReplicaState.REPLICA_STATE_FAILED)
-                .flatMap(replica -> Stream.ofNullable(nodes.get(replica.getKey()))
-                        .filter(NodeReport::isFull)
-                        .flatMap(node -> node.info().stream())
-                        .map(node -> "the disk of node " + node.getName() + " is full ("
-                                + ByteSize.format(node.getFreeBytes())
-                                + " free): delete other files from that disk, or enlarge it; "
-                                + (replica.getValue().getReason().contains(Reasons.NEEDS_RESTART)
-                                        ? "then restart the node"
-                                        : "the node then continues by itself")))
-                .findFirst();
+                .flatMap(replica -> Stream.ofNullable(nodes.get(replica.getKey())))
+                .filter(NodeReport::isFull)
+                .flatMap(node -> node.info().stream())
+                .findFirst()
+                .map(node -> "the disk of node " + node.getName() + " is full ("
+                        + ByteSize.format(node.getFreeBytes())
+                        + " free): delete other files from that disk, or enlarge it; the node then continues by itself,"
+                        + " but needs a restart if a salvage has failed");
     }
 
     public GroupKeys keys() {

@@ -325,7 +325,9 @@ public final class LogInspection {
         } catch (IOException | RuntimeException e) {
             LOG.debug("a salvage has failed", e);
             return Optional.of(new Problem(
-                    reason + ", and its salvage has failed: " + Reasons.of(e) + "; " + Reasons.NEEDS_RESTART, true));
+                    reason + ", and its salvage has failed: " + Reasons.of(e)
+                            + "; restart the node when the cause is fixed",
+                    true));
         }
     }
 

@@ -48,7 +48,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Downloads over real sockets, from a reader that lends its buffer and then fills it with another user's bytes, as a pool would. */
-class DownloadTest {
+class EntryDownloadTest {
     private static final byte[] CONTENT = new byte[12 << 20];
     private static final byte[] PREFIX = {7, 8, 9};
     private static final byte[] FOREIGN = new byte[200_000];
@@ -186,7 +186,7 @@ class DownloadTest {
         long from = Long.parseLong(context.pathParam("from"));
         long length = Long.parseLong(context.pathParam("to")) - from;
         try {
-            new Download(downloads, new RequestAllowance(limiter), "ann", new LendingReader(), from, length)
+            new EntryDownload(downloads, new RequestAllowance(limiter), "ann", new LendingReader(), from, length)
                     .send(context, PREFIX);
         } catch (IOException | MoorageException e) {
             failures.add(e);

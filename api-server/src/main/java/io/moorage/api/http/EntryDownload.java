@@ -31,7 +31,7 @@ import org.jspecify.annotations.NullMarked;
  * <p>Only the first window can be refused for load. Later ones wait in line, and repeat a read that the cluster has refused or not answered in time.
  */
 @NullMarked
-final class Download {
+final class EntryDownload {
     /** Windows end at multiples of this, as the pieces of the cache do. */
     private static final int BLOCK_BYTES = 128 << 10;
 
@@ -79,7 +79,7 @@ final class Download {
     /** Whether the client took longer than the grace when the download last waited for it. */
     private boolean isClientSlow;
 
-    Download(
+    EntryDownload(
             Downloads downloads,
             RequestAllowance allowance,
             String user,
