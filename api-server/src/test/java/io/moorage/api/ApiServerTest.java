@@ -117,12 +117,17 @@ class ApiServerTest {
                         .setKind(EntryKind.ENTRY_KIND_FILE)
                         .setSize(1 << 30)
                         .build();
-            case "close" -> null;
+            case "close", "checkReachable" -> null;
             default -> {
-                for (int i = 0; i < readableMib; i++) {
-                    ((OutputStream) arguments[2]).write(new byte[1 << 20]);
+                long end = (long) arguments[0] + (long) arguments[1];
+                long readableEnd = Math.min(end, (long) readableMib << 20);
+                for (long at = (long) arguments[0]; at < readableEnd; at += 1 << 20) {
+                    ((OutputStream) arguments[2]).write(new byte[(int) Math.min(1 << 20, readableEnd - at)]);
                 }
-                throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, "no replica");
+                if (readableEnd < end) {
+                    throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, "no replica");
+                }
+                yield null;
             }
         });
         VolumeStore store = fake(VolumeStore.class, (proxy, method, arguments) -> Optional.of(reader));

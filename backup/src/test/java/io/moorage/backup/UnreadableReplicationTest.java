@@ -175,7 +175,10 @@ class UnreadableReplicationTest {
                 east.delete(from, ALWAYS, CALL);
             } else {
                 history.add(from + " to " + to);
+                // A file whose key is missing may not replace another one.
+                useKey("a");
                 east.rename(from, to, ALWAYS, ALWAYS, CALL);
+                useKey("b");
                 damaged = from.equals(damaged) ? to : damaged;
             }
         }

@@ -380,7 +380,7 @@ public record ApiConfig(
                                 0,
                                 100_000,
                                 "Further requests get 503 with Retry-After, except for a reserve for users who"
-                                        + " run few. By default, the limit follows the memory."),
+                                        + " run few. Default: as many as the memory allows."),
                         number(
                                 settings,
                                 "limits.concurrent-uploads",
@@ -388,7 +388,7 @@ public record ApiConfig(
                                 0,
                                 10_000,
                                 "Further uploads wait, and get 503 at their deadline. They have the same reserve"
-                                        + " as requests. By default, the limit follows the memory."),
+                                        + " as requests. Default: as many as the memory allows."),
                         number(
                                 settings,
                                 "limits.min-bytes-per-second",

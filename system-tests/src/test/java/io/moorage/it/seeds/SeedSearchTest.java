@@ -24,27 +24,18 @@ class SeedSearchTest {
     private static final Pattern SEEDED = Pattern.compile(
             "\\b(int|long) seed\\b|\\bseed ->|get(Long|Integer)\\(\"[\\w.]*seed|class \\w*SimulationTest|new \\w*Simulation\\(");
 
-    private static final Map<String, String> EXEMPT = Map.of(
-            "BackgroundDigestTest.java",
-            "a seed does not repeat its threads",
-            "CallCountTest.java",
-            "it counts the calls of a fixed workload",
-            "DamageSweepIT.java",
-            "bench/damage.sh runs its rounds",
-            "FailedAllocationTest.java",
-            "it makes fixed calls, and runs no random workload",
-            "S3EncryptionTest.java",
-            "its seeds only fill files",
-            "ExtentStoreTest.java",
-            "its seeds only fill files",
-            "MountIT.java",
-            "it needs FUSE, and a seed does not repeat its threads",
-            "NemesisTest.java",
-            "bench/nemesis.sh runs it",
-            "SharedMountTest.java",
-            "it makes fixed calls, and runs no random workload",
-            "StoreFormatTest.java",
-            "it compares the hashes of fixed seeds");
+    private static final Map<String, String> EXEMPT = Map.ofEntries(
+            Map.entry("BackgroundDigestTest.java", "a seed does not repeat its threads"),
+            Map.entry("CallCountTest.java", "it counts the calls of a fixed workload"),
+            Map.entry("DamageSweepIT.java", "bench/damage.sh runs its rounds"),
+            Map.entry("FailedAllocationTest.java", "it makes fixed calls, and runs no random workload"),
+            Map.entry("S3EncryptionTest.java", "its seeds only fill files"),
+            Map.entry("ExtentStoreTest.java", "its seeds only fill files"),
+            Map.entry("MountIT.java", "it needs FUSE, and a seed does not repeat its threads"),
+            Map.entry("NemesisTest.java", "bench/nemesis.sh runs it"),
+            Map.entry("SharedMountTest.java", "it makes fixed calls, and runs no random workload"),
+            Map.entry("SlowUploadsTest.java", "a seed does not repeat its threads"),
+            Map.entry("StoreFormatTest.java", "it compares the hashes of fixed seeds"));
 
     /** Only this test runs them. */
     static final class Samples {
