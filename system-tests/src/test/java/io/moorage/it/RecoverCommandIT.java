@@ -45,11 +45,11 @@ class RecoverCommandIT {
                             .err())
                     .contains("nothing to recover");
             loseDisks("node-1", "node-2");
-            // A leader without peers steps down within seconds; until then there is nothing to recover.
+            // Each leader without peers steps down within seconds. Until then, the command refuses its group.
             Result asked = await().atMost(Duration.ofSeconds(30))
                     .until(
                             () -> cluster.run("recover", "--lost", "node-1,node-2"),
-                            result -> !result.out().isEmpty());
+                            result -> !result.out().isEmpty() && !result.err().contains("still leads it"));
             assertThat(asked.exitCode()).as(asked.err()).isEqualTo(4);
             assertThat(asked.out()).contains("would continue on local-node-0").contains("is lost");
             assertThat(cluster.run("recover", "--lost", "node-1", "--accept-data-loss")
