@@ -5,11 +5,13 @@ import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
+import java.util.Arrays;
 import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
 import org.eclipse.jetty.util.thread.Scheduler;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** The socket of a client, with what a {@link ResponseWriter} needs beyond Jetty's own, and with an idle timeout that spares slow readers. */
 @NullMarked
@@ -26,6 +28,11 @@ final class ClientSocket extends SocketChannelEndPoint {
     private volatile int aheadBytes;
 
     private volatile boolean hasSmallBuffer;
+
+    /** Bytes that may join the system call in which a thread sends Jetty's last buffer. */
+    private record Appendix(Thread thread, ByteBuffer last, ByteBuffer bytes) {}
+
+    private volatile @Nullable Appendix appendix;
 
     ClientSocket(SocketChannel channel, ManagedSelector selector, SelectionKey key, Scheduler scheduler) {
         super(channel, selector, key, scheduler);
@@ -45,13 +52,41 @@ final class ClientSocket extends SocketChannelEndPoint {
         }
     }
 
+    /**
+     * Starts a write of Jetty that ends with the buffer {@code last}, and sends further bytes ahead in the same system call. Returns their
+     * number, which is 0 unless the kernel has taken that whole write. A separate call would wake the client once more.
+     */
+    int sendAheadAfter(Runnable write, ByteBuffer last, ByteBuffer bytes) {
+        ByteBuffer unsent = bytes.duplicate();
+        appendix = new Appendix(Thread.currentThread(), last, unsent);
+        try {
+            write.run();
+        } finally {
+            appendix = null;
+        }
+        int sent = bytes.remaining() - unsent.remaining();
+        aheadBytes = sent;
+        return sent;
+    }
+
     /** Whether Jetty has caught up with {@link #sendAhead}. */
     boolean isInStep() {
         return aheadBytes == 0;
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // Another buffer with equal bytes is not the end of the write.
     public boolean flush(ByteBuffer... buffers) throws IOException {
+        Appendix next = appendix;
+        if (next != null
+                && next.thread == Thread.currentThread()
+                && buffers.length > 0
+                && buffers[buffers.length - 1] == next.last) {
+            appendix = null;
+            ByteBuffer[] all = Arrays.copyOf(buffers, buffers.length + 1);
+            all[buffers.length] = next.bytes;
+            return super.flush(all) || !next.last.hasRemaining();
+        }
         int ahead = aheadBytes;
         if (ahead == 0) {
             return super.flush(buffers);

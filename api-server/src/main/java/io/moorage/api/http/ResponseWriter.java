@@ -94,30 +94,41 @@ final class ResponseWriter {
 
     /** Takes at least one byte, and returns how many. The last write must have ended. Keeps no reference to the buffer. */
     int offer(ByteBuffer bytes) throws IOException {
-        if (!isPlain || prefix != null) {
+        if (!isPlain || (prefix != null && bytes.remaining() <= copiedBytes)) {
             return writeCopy(bytes, copiedBytes);
         }
-        int sent = bytes.isDirect() ? socket.sendAhead(bytes) : sendAheadFromHeap(bytes);
+        int from = bytes.position();
+        ByteBuffer head = prefix == null ? null : takeCopy(bytes, PROBE_BYTES);
+        int sent = bytes.isDirect() ? sendAhead(head, bytes) : sendAheadFromHeap(head, bytes);
         if (sent == 0) {
-            return writeCopy(bytes, PROBE_BYTES);
+            return head == null ? writeCopy(bytes, PROBE_BYTES) : PROBE_BYTES;
         }
+        // The kernel has taken the head, and Jetty touches no socket for the other bytes. So both writes end at once.
+        await();
         start(bytes.slice(bytes.position(), sent), sent);
-        // Jetty touches no socket for this write, so it ends at once.
         await();
         if (!socket.isInStep()) {
             socket.close();
             throw new IllegalStateException("Jetty has not counted the bytes that were sent ahead of it");
         }
         bytes.position(bytes.position() + sent);
-        return sent;
+        return bytes.position() - from;
+    }
+
+    /** The head is the start of the body, with which Jetty sends the headers. It is null if those have been sent. */
+    private int sendAhead(@Nullable ByteBuffer head, ByteBuffer bytes) throws IOException {
+        return head == null
+                ? socket.sendAhead(bytes)
+                : socket.sendAheadAfter(() -> start(head, PROBE_BYTES), head, bytes);
     }
 
     /** The JDK would copy an array into a temporary buffer of the same size, and keep that for each platform thread. */
-    private int sendAheadFromHeap(ByteBuffer bytes) throws IOException {
+    private int sendAheadFromHeap(@Nullable ByteBuffer head, ByteBuffer bytes) throws IOException {
         int length = Math.min(bytes.remaining(), MAX_SCRATCH_BYTES);
         ByteBuf scratch = BulkMessage.BUFFERS.directBuffer(length, length);
         try {
-            return socket.sendAhead(
+            return sendAhead(
+                    head,
                     scratch.writeBytes(bytes.slice(bytes.position(), length)).nioBuffer());
         } finally {
             scratch.release();
@@ -126,6 +137,12 @@ final class ResponseWriter {
 
     private int writeCopy(ByteBuffer bytes, int maxBytes) {
         int length = Math.min(bytes.remaining(), maxBytes);
+        start(takeCopy(bytes, length), length);
+        return length;
+    }
+
+    /** Returns the prefix, unless it has been sent, and a copy of the next bytes. */
+    private ByteBuffer takeCopy(ByteBuffer bytes, int length) {
         int at = prefix == null ? 0 : prefix.length;
         if (isPlain || copy.length < at + length) {
             copy = new byte[at + length];
@@ -135,8 +152,7 @@ final class ResponseWriter {
             prefix = null;
         }
         bytes.get(copy, at, length);
-        start(ByteBuffer.wrap(copy, 0, at + length), length);
-        return length;
+        return ByteBuffer.wrap(copy, 0, at + length);
     }
 
     private void start(ByteBuffer bytes, int countedBytes) {
