@@ -10,6 +10,8 @@ import base64
 import contextlib
 import hashlib
 import hmac
+import html
+import io
 import json
 import random
 import re
@@ -17,10 +19,12 @@ import resource
 import socket
 import ssl
 import time
+import zipfile
 import zlib
 from collections import Counter
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
+from urllib.parse import urlencode
 
 from .request import HOST, REGION
 from .rows import KIB, MIB
@@ -41,7 +45,7 @@ SSE_C = {
     "x-amz-server-side-encryption-customer-key": base64.b64encode(CUSTOMER_KEY).decode(),
     "x-amz-server-side-encryption-customer-key-md5": base64.b64encode(hashlib.md5(CUSTOMER_KEY).digest()).decode(),
 }
-NAMES_A_LIMIT = re.compile(rb"limits\.concurrent-\w+|limit (?:'|&apos;)[a-z-]+|too many long answers")
+NAMES_A_LIMIT = re.compile(rb"limits\.concurrent-\w+|limit (?:'|&apos;|&#39;)[a-z-]+|too many long answers")
 # A client that stands still for the server's idle timeout of 30 s is rightly cut.
 MAX_STALL_SECONDS = 12
 REQUEST_SECONDS = 300
@@ -93,6 +97,8 @@ class Crowd:
     answers: Counter[str] = field(default_factory=Counter)
     faults: set[str] = field(default_factory=set)
     _tls: ssl.SSLContext = field(default_factory=lambda: ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
+    # The headers of the console's login.
+    _login: dict[str, str] = field(default_factory=dict)
     # The uploads that were acknowledged: path, content and headers.
     _stored: list[tuple[str, memoryview, dict[str, str]]] = field(default_factory=list)
 
@@ -117,9 +123,11 @@ class Crowd:
     async def send(
         self, method: str, target: str, body: bytes | memoryview = b"", headers: dict[str, str] | None = None, pace: Pace = QUICK
     ) -> bytes:
-        """Sends a request to S3, or by its path to REST. The pace applies to the request's body if it has one, and else to the answer."""
-        is_rest = target.startswith(("/storage/", "/kv/"))
-        if is_rest:
+        """Sends a request to S3, or by its path to REST or the console. The pace applies to the body if there is one, and else to the answer."""
+        is_rest = target.startswith(("/storage/", "/kv/", "/console/"))
+        if target.startswith("/console/"):
+            fields = {"host": f"{HOST}:{self.target.rest_port}", **self._login, **(headers or {})}
+        elif is_rest:
             basic = base64.b64encode(f"{self.target.access_key}:{self.target.secret_key}".encode()).decode()
             fields = {"host": HOST, "authorization": f"Basic {basic}", **(headers or {})}
         else:
@@ -154,25 +162,37 @@ class Crowd:
                 writer.write(body[sent : sent + step])
                 sent += step
                 await writer.drain()
+        if cookie := re.search(rb"(?i)set-cookie: ([^;]+)", await arriving):
+            self._login["cookie"] = cookie[1].decode()
         head = (await arriving).lower()
         status = int(head.split()[1])
         length = re.search(rb"content-length: (\d+)", head)
         answer = bytearray()
-        while length and len(answer) < int(length[1]):
-            step = await (QUICK if body or status >= 300 else pace).step(len(answer))
-            answer += await reader.readexactly(min(step, int(length[1]) - len(answer)))
-        while not length and b"chunked" in head and (size := int(await reader.readline(), 16)):
-            answer += (await reader.readexactly(size + 2))[:-2]
+
+        async def receive(count: int) -> None:
+            end = len(answer) + count
+            while len(answer) < end:
+                step = await (QUICK if body or status >= 300 else pace).step(len(answer))
+                answer.extend(await reader.readexactly(min(step, end - len(answer))))
+
+        await receive(int(length[1]) if length else 0)
+        while not length and b"chunked" in head and (size := int(await reader.readuntil(), 16)):
+            await receive(size)
+            await reader.readexactly(2)
         is_late_refusal = status == 200 and answer[:200].count(b"<Code>SlowDown") > 0
         if ((status == 503 and b"retry-after" in head) or is_late_refusal) and NAMES_A_LIMIT.search(answer):
-            raise Refused(NAMES_A_LIMIT.findall(answer)[0].decode().replace("&apos;", "'"))
-        if status >= 300 or b"<Error>" in answer[:200]:
+            raise Refused(html.unescape(NAMES_A_LIMIT.findall(answer)[0].decode()))
+        if (status >= 300 and not cookie) or b"<Error>" in answer[:200]:
             reason = re.search(rb'(?:<Message>|"detail": ?")([^<"]*)', answer)
             raise OSError(f"status {status}: {re.sub('[0-9a-f-]{36}|[0-9]+ ms', '', reason[1].decode()) if reason else ''}")
         return bytes(answer)
 
     async def prepare(self) -> None:
-        """Stores the files that the clients read, and fills the cache."""
+        """Signs in to the console, stores the files that the clients read, and fills the cache."""
+        form = urlencode({"key": self.target.access_key, "secret": self.target.secret_key}).encode()
+        await self.send("POST", "/console/sign-in", form, {"content-type": "application/x-www-form-urlencoded"})
+        page = (await self.send("GET", "/console/volumes")).decode()
+        self._login["x-csrf-token"] = re.findall(r'name="csrf-token" content="([^"]+)', page)[0]
         for volume in VOLUMES:
             for size in STORED_SIZES:
                 await self.send("PUT", f"/{volume}/{size}", CONTENT[:size])
@@ -191,6 +211,14 @@ class Crowd:
         )
         if await self.send("GET", target, b"", headers | more, pace(length)) != CONTENT[start : start + length]:
             raise OSError("a download has other bytes")
+
+    async def archive(self, draw: random.Random, pace: Callable[[int], Pace]) -> None:
+        sizes = STORED_SIZES[:2]
+        query = urlencode({"volume": draw.choice(list(VOLUMES)), "item": sizes}, doseq=True)
+        answer = await self.send("POST", f"/console/selection-download?{query}", b"", {}, pace(sum(sizes)))
+        with zipfile.ZipFile(io.BytesIO(answer)) as files:
+            if any(files.read(str(size)) != CONTENT[:size] for size in sizes):
+                raise OSError("an archive has other bytes")
 
     async def upload(self, draw: random.Random, pace: Callable[[int], Pace]) -> None:
         volume, key = draw.choice(list(VOLUMES)), f"new-{draw.getrandbits(64)}"
@@ -286,9 +314,9 @@ class Crowd:
         draw = random.Random(seed)
         # An upload with a customer's key counts twice, and so does a short one.
         uploaders = draw.randint(uploads // 2, uploads * 2 // 3)
-        below: dict[Work, int] = {self.upload: uploaders, self.document: 2, self.copy: 4}
+        below: dict[Work, int] = {self.upload: uploaders, self.document: 2, self.copy: 4, self.archive: 12}
         await self._gather(below | {self.download: requests * 19 // 20 - uploaders}, draw, seconds, False)
-        above: dict[Work, int] = {self.upload: uploads * 5 // 4, self.long_document: 48, self.copy: 32}
+        above: dict[Work, int] = {self.upload: uploads * 5 // 4, self.long_document: 48, self.copy: 32, self.archive: 64}
         await self._gather(above | {self.download: requests * 5 // 4}, draw, seconds, True)
 
 

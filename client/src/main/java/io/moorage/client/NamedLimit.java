@@ -72,7 +72,12 @@ public final class NamedLimit {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        throw MoorageException.retryable(
+        throw refused();
+    }
+
+    /** Returns the SLOW_DOWN that names this limit. */
+    public MoorageException refused() {
+        return MoorageException.retryable(
                 ErrorCode.ERROR_CODE_SLOW_DOWN, refusal + "; try again in a moment", Duration.ofSeconds(1));
     }
 

@@ -160,6 +160,9 @@ public final class Dispatcher implements ConsoleHost.Pages {
             throw problem;
         }
         exchange.audit().setFailure(problem);
+        if (problem.status() == 503) {
+            exchange.context().header("Retry-After", "1");
+        }
         if (visit.isByScript()) {
             problem.write(exchange.context(), exchange.requestId());
             // It would make the browser ask for a password by itself.

@@ -44,9 +44,6 @@ final class EntryDownload {
     /** A client that takes more than this in a second gets large buffers, also in a crowd. */
     private static final int QUICK_BYTES = 512 << 10;
 
-    /** The window of a response that does not go to a socket directly. */
-    private static final int BUFFERED_WINDOW_BYTES = 256 << 10;
-
     private static final ExponentialBackoff OVERLOAD_BACKOFF = new ExponentialBackoff(100, 2000);
 
     /** A download is cut if the cluster has refused it for so long, or has not answered it. */
@@ -131,12 +128,13 @@ final class EntryDownload {
         }
     }
 
+    /** Sends one block at a time, for a response that does not go to a socket directly. */
     private void sendBuffered(OutputStream out, byte[] prefix) throws IOException {
         out.write(prefix);
-        ByteArrayOutputStream window = new ByteArrayOutputStream((int) Math.min(end - start, BUFFERED_WINDOW_BYTES));
+        ByteArrayOutputStream window = new ByteArrayOutputStream((int) Math.min(end - start, BLOCK_BYTES));
         BufferOutputStream toWindow = BufferOutputStream.of(window);
         while (position < end) {
-            read(endOfWindow(BUFFERED_WINDOW_BYTES - BLOCK_BYTES + 1), new BufferOutputStream() {
+            read(endOfWindow(1), new BufferOutputStream() {
                 @Override
                 public void accept(ByteBuffer bytes) throws IOException {
                     int length = bytes.remaining();

@@ -26,6 +26,19 @@ final class HeldMemory {
         }
     }
 
+    /** Like {@link #growTo}, but takes only from the first half of the limit, and does not wait. */
+    void growInFirstHalfTo(long bytes, String client) {
+        long more = Math.min(bytes, limit.counted(Long.MAX_VALUE) / 2) - heldBytes;
+        if (more > 0) {
+            NamedLimit.Held part = limit.takeSpare(client, more);
+            if (part == null) {
+                throw limit.refused();
+            }
+            parts.add(part);
+            heldBytes += more;
+        }
+    }
+
     void release() {
         parts.forEach(NamedLimit.Held::close);
     }

@@ -79,7 +79,7 @@ public final class InternalRequest extends HttpServletRequestWrapper {
     }
 
     /** Whether the response to a request stays in memory, as {@link #capture} has it. */
-    static boolean isCaptured(Context context) {
+    public static boolean isCaptured(Context context) {
         return context.req().getAttribute(CAPTURED) != null;
     }
 

@@ -2,13 +2,13 @@ package io.moorage.console.files;
 
 import com.google.common.base.Utf8;
 import io.moorage.api.errors.Problem;
+import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.InternalRequest;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.console.signin.Logins;
 import io.moorage.console.web.ShellLine;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
-import io.moorage.protocol.SharedLimit;
 import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.FileListing;
 import jakarta.servlet.http.HttpServletResponse;
@@ -38,11 +38,44 @@ public final class ArchiveDownloads {
 
     private static final int MAX_PATH_BYTES = 2 << 20;
 
-    private static final int MAX_RUNNING = 4;
+    /** The heap of an archive that waits for its client: one block of a file, and the buffers of the ZIP stream and of Jetty. */
+    private static final int BUFFER_BYTES = 192 << 10;
+
+    /** The heap of the records of one member, here and in the ZIP stream. Both also hold its name, which may take two bytes for each letter. */
+    private static final int MEMBER_BYTES = 400;
 
     private record ArchiveMember(FileAddress address, Instant modifiedAt) {}
 
-    private final SharedLimit running = new SharedLimit(MAX_RUNNING);
+    /** The members of one archive, whose memory its request holds. */
+    private static final class Members {
+        private final Map<String, ArchiveMember> byPath = new LinkedHashMap<>();
+        private final HttpExchange exchange;
+        private long pathBytes;
+
+        Members(HttpExchange exchange) {
+            this.exchange = exchange;
+        }
+
+        void add(FileAddress address, Instant modifiedAt) {
+            if (byPath.put(address.path(), new ArchiveMember(address, modifiedAt)) == null) {
+                pathBytes += Utf8.encodedLength(address.path());
+            }
+        }
+
+        /** Refuses an archive that is too large, or for which the server has no memory now. */
+        void reserve(FileAddress directory) {
+            if (byPath.size() > MAX_ENTRIES || pathBytes > MAX_PATH_BYTES) {
+                throw new Problem(
+                        413,
+                        "too-large",
+                        "an archive holds at most " + Words.number(MAX_ENTRIES) + " files and folders, with "
+                                + Words.bytes(MAX_PATH_BYTES) + " of names; select fewer, or run "
+                                + ShellLine.of("moorage get -r", directory.text(), "DIRECTORY"));
+            }
+            exchange.reserveArchive(BUFFER_BYTES + (long) MEMBER_BYTES * byPath.size() + 4 * pathBytes);
+        }
+    }
+
     private final Logins logins;
 
     public ArchiveDownloads(Logins logins) {
@@ -51,14 +84,6 @@ public final class ArchiveDownloads {
 
     public void send(Visit visit) throws IOException {
         Selection selection = Selection.of(visit, "item");
-        String user = visit.principal().name();
-        if (!running.tryAcquire(user, 1)) {
-            throw new Problem(
-                            503,
-                            "slow-down",
-                            "this server is already sending " + MAX_RUNNING + " archives; retry when one is complete")
-                    .header("Retry-After", "10");
-        }
         HttpServletResponse response = visit.exchange().context().res();
         try {
             write(visit, selection.directory(), list(visit, selection), response);
@@ -69,29 +94,27 @@ public final class ArchiveDownloads {
                 response.setHeader("Transfer-Encoding", null);
             }
             throw e;
-        } finally {
-            running.release(user, 1);
         }
     }
 
     private static List<ArchiveMember> list(Visit visit, Selection selection) throws IOException {
-        Map<String, ArchiveMember> members = new LinkedHashMap<>();
+        Members members = new Members(visit.exchange());
         for (FileAddress item : selection.items()) {
             try {
                 if (item.isDirectory()) {
                     addDirectory(visit, item, members);
                 } else {
-                    members.put(item.path(), new ArchiveMember(item, head(visit, item)));
-                    checkSize(item.parent(), members);
+                    members.add(item, head(visit, item));
+                    members.reserve(item.parent());
                 }
             } catch (Problem e) {
                 throw Selection.naming(item, e);
             }
         }
-        return List.copyOf(members.values());
+        return List.copyOf(members.byPath.values());
     }
 
-    private static void addDirectory(Visit visit, FileAddress directory, Map<String, ArchiveMember> members)
+    private static void addDirectory(Visit visit, FileAddress directory, Members members)
             throws IOException {
         String after = "";
         do {
@@ -102,9 +125,7 @@ public final class ArchiveDownloads {
             }
             for (FileInfo entry : page.items()) {
                 FileAddress address = directory.withPath(entry.key());
-                members.put(
-                        entry.key(),
-                        new ArchiveMember(address, Objects.requireNonNullElseGet(entry.modifiedAt(), Instant::now)));
+                members.add(address, Objects.requireNonNullElseGet(entry.modifiedAt(), Instant::now));
                 if (!address.isDirectory() && !visit.may(Permission.READ, address.scope())) {
                     // An ACL or a tag may still allow the read, so the API decides.
                     try {
@@ -114,21 +135,9 @@ public final class ArchiveDownloads {
                     }
                 }
             }
-            checkSize(directory, members);
+            members.reserve(directory);
             after = page.truncated() ? page.next() : "";
         } while (!after.isEmpty());
-    }
-
-    private static void checkSize(FileAddress directory, Map<String, ArchiveMember> members) {
-        if (members.size() > MAX_ENTRIES
-                || members.keySet().stream().mapToLong(Utf8::encodedLength).sum() > MAX_PATH_BYTES) {
-            throw new Problem(
-                    413,
-                    "too-large",
-                    "an archive holds at most " + Words.number(MAX_ENTRIES) + " files and folders, with "
-                            + Words.bytes(MAX_PATH_BYTES) + " of names; select fewer, or run "
-                            + ShellLine.of("moorage get -r", directory.text(), "DIRECTORY"));
-        }
     }
 
     /** Checks that a file can be read, and returns when it was modified. */
@@ -191,7 +200,7 @@ public final class ArchiveDownloads {
         ExplicitlyFinishedZip(OutputStream out) {
             super(out);
             setLevel(Deflater.NO_COMPRESSION);
-            buf = new byte[64 << 10];
+            buf = new byte[16 << 10];
         }
 
         @Override

@@ -223,11 +223,19 @@ class ConsoleSelectionTest {
         try (ConsoleScene scene = new ConsoleScene("ticked-late", "", Access.READ_ONLY)) {
             scene.s3.putObject(b -> b.bucket(scene.volume).key("d/a"), RequestBody.fromBytes(new byte[12 << 20]));
             scene.put("d/b", "d/c");
+            List<Socket> slow = new ArrayList<>();
             try (Socket whole = begin(scene);
                     Socket deleted = begin(scene);
                     Socket revoked = begin(scene);
                     Socket denied = begin(scene)) {
-                assertThat(scene.post("selection-download", "item=d/b", 503)).contains("already sending 4 archives");
+                for (int more = 0; more < 8; more++) {
+                    slow.add(begin(scene));
+                }
+                for (Socket socket : slow) {
+                    try (socket) {
+                        assertThat(tail(socket)).contains(END_OF_ZIP).endsWith(LAST_CHUNK);
+                    }
+                }
                 assertThat(tail(whole)).contains(END_OF_ZIP).endsWith(LAST_CHUNK);
                 scene.deny("GetObject", "/d/b");
                 assertThat(tail(denied)).doesNotContain(END_OF_ZIP, LAST_CHUNK);

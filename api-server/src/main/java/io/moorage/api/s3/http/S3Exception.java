@@ -2,6 +2,7 @@ package io.moorage.api.s3.http;
 
 import io.javalin.http.Context;
 import io.moorage.api.errors.HttpError;
+import io.moorage.api.http.InternalRequest;
 import io.moorage.client.BodyLengthException;
 import io.moorage.client.MoorageException;
 import java.util.LinkedHashMap;
@@ -100,7 +101,9 @@ public final class S3Exception extends HttpError {
     public void write(Context context, String requestId) {
 
         writeHead(context);
-        boolean hasBody = status() != 304 && !context.req().getMethod().equals("HEAD");
+        // The console shows which limit has refused its own HEAD.
+        boolean hasBody = (status() != 304 && !context.req().getMethod().equals("HEAD"))
+                || (status() == 503 && InternalRequest.isCaptured(context));
         if (hasBody) {
             context.contentType(XmlDocument.CONTENT_TYPE);
             context.result(document(
