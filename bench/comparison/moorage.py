@@ -1,17 +1,20 @@
 """A local cluster, as `moorage up` starts it."""
 
 import base64
+import json
 import os
 import re
 from collections import defaultdict
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
 
 from .request import Request
-from .rows import MIB, Api, Row
+from .rows import HUGE_SET, MIB, Api, Row
 from .store import BUCKET, NO_METADATA, S3Store
 
 S3_PORT_OFFSET = 70
+BATCH_FILES = 256
 # These would direct the commands to another cluster.
 FOREIGN_VARIABLES = ("MOORAGE_API", "MOORAGE_CREDENTIALS", "MOORAGE_CA_FILE")
 # By default, the launcher would make its class archives during the measurement.
@@ -36,6 +39,18 @@ class ObjectsAndKeys(S3Store):
         if api is Api.OBJECTS:
             return super().put(api, key, size)
         return Request(self.port, "PUT", f"/kv/{BUCKET}/{key}", self._authorization, payload=size)
+
+    def place(self, keys: list[str], size: int) -> bool:
+        if len(keys) < HUGE_SET:
+            return False
+
+        def store(start: int) -> bytes:
+            files = [{"key": key, "content": base64.b64encode(os.urandom(size)).decode()} for key in keys[start : start + BATCH_FILES]]
+            headers = {**self._authorization, "Content-Type": "application/json"}
+            return Request(self.port, "POST", f"/storage/volumes/{BUCKET}/batch", headers, json.dumps({"files": files})).send()
+
+        with ThreadPoolExecutor(4) as threads:
+            return all(threads.map(store, range(0, len(keys), BATCH_FILES)))
 
     def get(self, api: Api, key: str) -> Request:
         if api is Api.OBJECTS:

@@ -11,7 +11,7 @@ import ssl
 from pathlib import Path
 
 from .request import HOST, REGION, TIMEOUT_SECONDS, Request
-from .rows import Api, Operation, Row
+from .rows import HUGE_SET, Api, Operation, Row
 from .store import BUCKET, S3Store, Store, find_program
 
 MEMBERS = range(3)
@@ -58,6 +58,26 @@ class SeaweedFs(Peer, S3Store):
         filer = f"-filer={self.address(1)}.{self.port + 51}"
         self._spawn("s3", 2, filer, "-config=s3.json", "-port.iceberg=0", "-localSocket=s3.sock")
         self.connect(self.port + 2, access_key, secret_key, create_bucket=True)
+
+    def place(self, keys: list[str], size: int) -> bool:
+        """Loads copies of one object's record into the filer. All keys must have one directory, and names of one length."""
+        if len(keys) < HUGE_SET:
+            return False
+        self.put(Api.OBJECTS, keys[0], size).send()
+        folder, first = keys[0].rsplit("/", 1)
+        file = self.directory / "records"
+        self._shell(f"fs.meta.save -o {file} /buckets/{BUCKET}/{folder}")
+        record = file.read_bytes()
+        file.write_bytes(b"".join(record.replace(first.encode(), key[-len(first) :].encode(), 1) for key in keys[1:]))
+        self._shell(f"fs.meta.load -v=false -concurrency=16 {file}")
+        # The shell may end before its last requests have.
+        for key in keys[-100:]:
+            self.put(Api.OBJECTS, key, size).send()
+        return True
+
+    def _shell(self, command: str) -> None:
+        servers = (f"-master={self.address(0)}.{self.port + 50}", f"-filer={self.address(1)}.{self.port + 51}")
+        self.run("sh", "-c", 'echo "$0" | "$@"', command, self.program, "shell", *servers)
 
     def _spawn(self, role: str, offset: int, *options: str) -> None:
         ports = (f"-ip.bind={HOST}", f"-port={self.port + offset}", f"-port.grpc={self.port + 50 + offset}")
@@ -138,6 +158,18 @@ class Minio(Peer, S3Store):
         drives = f"{self.directory}/{self.drives}"
         self.spawn("minio", self.program, "server", "--quiet", "--address", self.address(0), drives)
         self.connect(self.port, access_key, secret_key, create_bucket=True)
+
+    def place(self, keys: list[str], size: int) -> bool:
+        """Copies the file of one short object on each drive. That file has the object's bytes, and not its name."""
+        if len(keys) < HUGE_SET:
+            return False
+        self.put(Api.OBJECTS, keys[0], size).send()
+        for bucket in self.directory.glob(f"drive*/{BUCKET}"):
+            record = (bucket / keys[0] / "xl.meta").read_bytes()
+            for key in keys[1:]:
+                (bucket / key).mkdir()
+                (bucket / key / "xl.meta").write_bytes(record)
+        return True
 
 
 class Garage(Peer, S3Store):

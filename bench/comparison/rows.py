@@ -11,6 +11,8 @@ GIB = 1 << 30
 MAX_PUTS_PER_TURN = 20_000
 # Bounds the time to store a small working set. It is also the length of a listing's page.
 MAX_SMALL_SET = 1000
+# Requests would need hours to store this many objects, so the stores get them by `Store.place`.
+HUGE_SET = 1_000_000
 # A mixed row deals its operations in decks, as s3load/mix.go defines them.
 DECK_SIZE, GETS_PER_DECK, PUTS_PER_DECK = 20, 9, 3
 # --turn-bytes does not end a mixed turn before this many decks, which give each client about ten operations.
@@ -138,5 +140,5 @@ ROWS = (
     Row("mixed-10m", Api.OBJECTS, Operation.MIXED, 10 * MIB, 20, large_set=True, least_seconds=8),
     Row("mixed-64k", Api.OBJECTS, Operation.MIXED, 64 * KIB, 20, fixed_set=2500, least_seconds=3),
     Row("list-100k", Api.OBJECTS, Operation.LIST_ALL, KIB, 4, fixed_set=100_000, least_seconds=3),
-    Row("list-1m", Api.OBJECTS, Operation.LIST_ALL, 64, 4, by_default=False, fixed_set=1_000_000, least_seconds=3),
+    Row("list-1m", Api.OBJECTS, Operation.LIST_ALL, 64, 1, by_default=False, fixed_set=HUGE_SET, least_seconds=3),
 )

@@ -83,7 +83,7 @@ class Store(ABC):
         return size
 
     def place(self, keys: list[str], size: int) -> bool:
-        """Stores entries without requests. Returns False if the store needs requests."""
+        """Stores entries without a request for each. Returns False if the store needs such requests."""
         return False
 
     def cache_traffic(self) -> tuple[float, float]:
