@@ -111,7 +111,7 @@
 
   <profiles>
     <profile>
-      <id>repeats</id>
+      <id>drills</id>
       <build>
         <plugins>
           <plugin>
@@ -125,7 +125,7 @@
                   <goal>integration-test</goal>
                 </goals>
                 <configuration>
-                  <test>ConnectionsTest</test>
+                  <test>ConnectionsTest,EntryDownloadTest</test>
                   <jvm>${test.imageJava}</jvm>
                 </configuration>
               </execution>

@@ -132,6 +132,34 @@
       </build>
     </profile>
     <profile>
+      <id>drills</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <!-- The promises of the manual's nginx configuration. -->
+                <id>nginx</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <test>BehindNginx</test>
+                  <jvm>${test.imageJava}</jvm>
+                  <forkCount>1</forkCount>
+                  <systemPropertyVariables>
+                    <moorage.test.nginx>true</moorage.test.nginx>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <id>repeats</id>
       <build>
         <plugins>
@@ -163,7 +191,7 @@
                   <goal>integration-test</goal>
                 </goals>
                 <configuration>
-                  <test>BehindNginx,ConsoleAccessTest,ConsoleChangesTest,KvRestTest,RestTest,SdkKeysTest,SdkTest</test>
+                  <test>ConsoleAccessTest,ConsoleChangesTest,KvRestTest,RestTest,SdkKeysTest,SdkTest</test>
                   <reportNameSuffix>nginx</reportNameSuffix>
                   <jvm>${test.imageJava}</jvm>
                   <forkCount>2</forkCount>

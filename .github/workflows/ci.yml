@@ -1,4 +1,4 @@
-# A push runs all tests except those of .ci/night-tests, the fuzzers and the repeats behind nginx. The night runs those too.
+# docs/development/testing.md says which tests run for a push, and which at night.
 name: CI
 on:
   push:

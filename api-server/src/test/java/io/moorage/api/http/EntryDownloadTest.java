@@ -72,6 +72,7 @@ class EntryDownloadTest {
     /** The reader refuses so many reads for load, when they reach the offset below. */
     private final AtomicInteger refusals = new AtomicInteger();
 
+    private volatile Thread handler;
     private volatile long refusedOffset;
     private volatile ErrorCode refusal = ErrorCode.ERROR_CODE_SLOW_DOWN;
     private volatile Duration silence = Duration.ZERO;
@@ -182,7 +183,18 @@ class EntryDownloadTest {
         assertThat(reading).hasValue(0);
     }
 
+    @Test
+    void anInterruptedDownloadGetsNoBytesOfTheNextBorrower() throws Exception {
+        InputStream body = request(connect(), 0, CONTENT.length);
+        handler.interrupt();
+        await().until(() -> failures.peek() instanceof IOException);
+
+        byte[] received = body.readNBytes(CONTENT.length);
+        assertThat(received).hasSizeLessThan(CONTENT.length).isEqualTo(Arrays.copyOf(CONTENT, received.length));
+    }
+
     private void send(Context context) {
+        handler = Thread.currentThread();
         long from = Long.parseLong(context.pathParam("from"));
         long length = Long.parseLong(context.pathParam("to")) - from;
         try {

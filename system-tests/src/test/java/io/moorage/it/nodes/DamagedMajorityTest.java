@@ -107,7 +107,7 @@ class DamagedMajorityTest {
                         cluster.client().submit(group, append, CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(3))))
                 .isInstanceOf(MoorageException.class);
 
-        VolumeStore recovered = followAdvice();
+        VolumeStore recovered = followAdvice(1);
 
         assertThat(get(recovered, "f0", PATIENT)).startsWith(content(SIZE));
         assertThat(get(recovered, "f2", PATIENT)).isEqualTo(content(SIZE + 2));
@@ -123,7 +123,7 @@ class DamagedMajorityTest {
         }
         startAll();
 
-        VolumeStore recovered = followAdvice();
+        VolumeStore recovered = followAdvice(2);
         cluster.stop(2);
         Files.write(cluster.directory(2).resolve("successions").resolve(group.toString()), new byte[] {-1});
         cluster.start(2);
@@ -132,7 +132,7 @@ class DamagedMajorityTest {
     }
 
     /** Recovers the group as the status says, and waits until it has three healthy members again. */
-    private VolumeStore followAdvice() throws IOException {
+    private VolumeStore followAdvice(int leastLost) throws IOException {
         ClusterSnapshot status = await().atMost(LIMIT)
                 .until(
                         this::snapshot,
@@ -148,6 +148,7 @@ class DamagedMajorityTest {
         // not named as lost.
         assertThat(lost)
                 .as(advice)
+                .hasSizeGreaterThanOrEqualTo(leastLost)
                 .containsExactlyInAnyOrderElementsOf(plan.excluded().stream()
                         .filter(member -> damaged.log(member).isPresent())
                         .map(Members::nameOf)

@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.it.S3Fixture;
+import io.moorage.protocol.MemoryLimit;
+import io.moorage.protocol.ProcessSize;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
@@ -18,8 +20,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -125,20 +129,28 @@ class S3InterruptedTest {
             }
             assertThat(alice.send("POST", path, small, Map.of()).status()).isEqualTo(200);
 
-            List<Socket> answered = new ArrayList<>();
+            // The heap of `serve` follows the machine's memory, and the table gives bodies at most 1 GiB.
+            long limit = Boolean.getBoolean("moorage.test.serve")
+                    ? 1L << 30
+                    : ProcessSize.current().bytes(MemoryLimit.BODIES);
+            long fitting = limit / (3L * large.length);
+            Set<Socket> answered = new HashSet<>();
             await().atMost(Duration.ofSeconds(60)).until(() -> {
                 for (Socket each : open) {
-                    // The server would close an idle connection, and free its memory.
-                    write(each, large, 1);
                     if (each.getInputStream().available() > 0) {
                         answered.add(each);
+                    } else {
+                        // The server would close an idle connection, and free its memory.
+                        write(each, large, 1);
                     }
                 }
-                return !answered.isEmpty();
+                return answered.size() >= DOCUMENTS - fitting;
             });
-            assertThat(readUntil(answered.get(0), "</Error>"))
-                    .startsWith("HTTP/1.1 503")
-                    .contains("Retry-After: 1\r\n", "<Code>SlowDown</Code>", "bodies");
+            for (Socket each : answered) {
+                assertThat(readUntil(each, "</Error>"))
+                        .startsWith("HTTP/1.1 503")
+                        .contains("Retry-After: 1\r\n", "<Code>SlowDown</Code>", "bodies");
+            }
         } finally {
             for (Socket socket : open) {
                 socket.close();

@@ -25,7 +25,8 @@ class PromisedTestsTest {
     PromisedTestsTest(@TempDir Path root) throws IOException {
         this.root = root;
         write(".ci/promised-tests", Files.readString(Path.of("../.ci/promised-tests")));
-        for (String name : List.of("ShortTest", "LongIT", "BehindNginx")) {
+        write("pom.xml", "<test.drills>**/ShortTest.java</test.drills>\n");
+        for (String name : List.of("ShortTest", "LongIT", "TLSTest")) {
             write("store/src/test/java/io/" + name + ".java", "void drill() {}\n");
         }
     }
@@ -36,7 +37,10 @@ class PromisedTestsTest {
             `LongIT` (`fsync`);     ShortTest#drill is long;     1; "first" has no test
             `LongIT`;               LongIT takes an hour;        1; "second" has no test
             `LongIT`;               LongIT#drill takes an hour;  1; "second" has no test
-            `BehindNginx`;          LongIT takes an hour;        1; "second" has no test
+            `TLSTest#drill`;        LongIT takes an hour;        0; each of the 2 promises
+            `ShortTest`, `Volume`;  LongIT takes an hour;        0; each of the 2 promises
+            `ShortTest`;            TLSTest is slow;             1; TLSTest, which is no drill
+            `ShortTest`;            ' LongIT takes an hour';     1; Begin the line with the name
             a person;               LongIT takes an hour;        1; "second" has no test
             `ShortTest`, `OldTest`; LongIT takes an hour;        1; names OldTest, which does not exist
             `ShortTest`;            OldIT takes an hour;         1; names OldIT, which does not exist
@@ -57,6 +61,9 @@ class PromisedTestsTest {
         write(REPORT, "<testsuite tests=\"0\"/>\n");
         assertThat(check(1, "started")).contains("\"first\" has no test");
 
+        write(REPORT, "  <testcase name=\"drill\">\n    <skipped/>\n");
+        assertThat(check(1, "started")).contains("\"first\" has no test");
+
         Path report = write(REPORT, "  <testcase name=\"drill\"/>\n");
         assertThat(check(0, "started")).contains("each of the 2 promises");
 
@@ -72,7 +79,10 @@ class PromisedTestsTest {
                 | promise | test |
                 |---|---|
                 | first | `ShortTest` |
-                | second | %s |
+
+                 | second | %s |
+
+                ## Further tests
 
                 | another table | without tests |
                 """.formatted(testsOfSecond));
