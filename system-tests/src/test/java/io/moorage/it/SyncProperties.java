@@ -286,7 +286,7 @@ class SyncProperties {
                     .as(said)
                     .containsAllEntriesOf(Map.of("a", "a", "b", "b", "d/c", "d/c", "5", "fresh"));
         }
-        // The disk's files have moved into the directory for good.
+        // The disk's files have moved into the directory permanently.
         places.remove(source + "media");
         for (String name : List.of("a", "b", "d/c")) {
             places.write(source + "media/disk/" + name, name);

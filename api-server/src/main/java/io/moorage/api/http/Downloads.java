@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
 
-/** What the {@link EntryDownload}s of a server share: the places of those whose bytes move, and the count of the others. Thread-safe. */
+/** Limits the memory of the {@link EntryDownload}s that are reading, and counts the downloads that wait for their clients. Thread-safe. */
 @NullMarked
 final class Downloads {
     /** From so many waiting downloads on, new ones are expected to be slow too. */

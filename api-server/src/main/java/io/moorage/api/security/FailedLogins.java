@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Slows down guessing of secrets that users chose. After {@value #MAX_FAILURES} failures within a minute, an address may not try the same
- * access key for the rest of that minute. Other keys are not affected: many clients may share an address. Nobody can guess a generated
- * secret, so its failures are not counted. Thread-safe.
+ * access key for the rest of that minute. Other keys are not affected: many clients may share an address. A generated secret is too long
+ * to guess, so its failures are not counted. Thread-safe.
  */
 public final class FailedLogins {
     private static final int MAX_FAILURES = 10;

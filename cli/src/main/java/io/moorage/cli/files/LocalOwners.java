@@ -87,7 +87,7 @@ public final class LocalOwners {
             if (bits.isPresent()) {
                 transfers.addNotCarried(
                         "ACLs",
-                        "a volume stores none, and the stored permissions give nobody more than the ACL did",
+                        "a volume stores none, and the stored permissions give no user more rights than the ACL did",
                         "save the ACLs with `getfacl -R`",
                         path.toString());
             }

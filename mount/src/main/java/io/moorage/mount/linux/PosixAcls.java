@@ -27,7 +27,7 @@ public final class PosixAcls {
     private PosixAcls() {}
 
     /**
-     * Returns the permission bits that a copy without the ACL may have, so that nobody gains a right. Returns empty if the file has no
+     * Returns the permission bits that a copy without the ACL may have, so that no user gains a right. Returns empty if the file has no
      * ACL, and on other systems than Linux.
      */
     public static OptionalInt safeBits(Path file) throws IOException {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.NullMarked;
  * Explains why a signature does not match. The secret is often right, and a proxy has changed the request.
  *
  * <p>This class undoes the common changes, one at a time. A signature that fits such an original proves that its sender knows the secret. The
- * request is still refused, but it is no guess. This helps nobody to guess: a signature fits only one secret, and each one that fits no
+ * request is still refused, but it is no guess. Guessing gets no easier: a signature fits only one secret, and each signature that fits no
  * original counts as a failure.
  */
 @NullMarked

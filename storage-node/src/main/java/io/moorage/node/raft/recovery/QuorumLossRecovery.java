@@ -204,7 +204,7 @@ public final class QuorumLossRecovery {
                 .toList();
     }
 
-    /** Describes the new groups whose files are not in place yet, so that nobody recovers their predecessors on another member. */
+    /** Describes the new groups whose files are not in place yet, so that the command does not recover their predecessors on another member. */
     public List<ReplicaInfo> describeInterrupted() {
         return interrupted().stream()
                 .map(succession -> ReplicaInfo.newBuilder()
