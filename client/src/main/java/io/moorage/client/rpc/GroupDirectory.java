@@ -128,7 +128,8 @@ public final class GroupDirectory {
     public ClusterSnapshot presentSnapshot() {
         ClusterSnapshot present = new ClusterSnapshot(admin.describe(DESCRIBE_TIMEOUT));
         if (!present.hasAllBytes() && snapshot.hasAllBytes()) {
-            // A caller that learns of a loss here may copy next, so the guards of this process must know of the loss too.
+            // A caller that learns of a loss here may copy next, so the guards of this process must know of the loss
+            // too.
             synchronized (refreshing) {
                 snapshot = present;
             }

@@ -114,8 +114,7 @@ public final class ArchiveDownloads {
         return List.copyOf(members.byPath.values());
     }
 
-    private static void addDirectory(Visit visit, FileAddress directory, Members members)
-            throws IOException {
+    private static void addDirectory(Visit visit, FileAddress directory, Members members) throws IOException {
         String after = "";
         do {
             FileListing page =
