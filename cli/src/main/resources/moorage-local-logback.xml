@@ -28,6 +28,8 @@
   <logger name="org.apache.hc" level="INFO"/>
   <!-- Logs every refusal that it throws, also the expected ones under a retention policy. -->
   <logger name="com.azure.storage.blob.specialized.BlobClientBase" level="OFF"/>
+  <!-- See DeletionLog. -->
+  <logger name="deletions" level="INFO"/>
   <root level="INFO">
     <appender-ref ref="FILE"/>
   </root>

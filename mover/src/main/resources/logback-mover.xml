@@ -10,6 +10,8 @@
   <logger name="org.apache.hc" level="INFO"/>
   <!-- Logs every refusal that it throws, also the expected ones under a retention policy. -->
   <logger name="com.azure.storage.blob.specialized.BlobClientBase" level="OFF"/>
+  <!-- See DeletionLog. -->
+  <logger name="deletions" level="INFO"/>
   <root level="${LOG_LEVEL:-INFO}">
     <appender-ref ref="out"/>
   </root>

@@ -26,6 +26,7 @@ public final class Maintenance {
 
     private final Repository repository;
     private final PackMaintenance packs;
+    private final Consumer<StoredBackup> onDeleted;
 
     /** Null unless extending the object locks has failed. */
     private IOException lockFailure;
@@ -33,6 +34,12 @@ public final class Maintenance {
     private String summary = "";
 
     public Maintenance(Repository repository) {
+        this(repository, backup -> {});
+    }
+
+    /** @param onDeleted takes each expired backup when it has been deleted */
+    public Maintenance(Repository repository, Consumer<StoredBackup> onDeleted) {
+        this.onDeleted = onDeleted;
         this.repository = repository;
         this.packs = repository.maintenance();
     }
@@ -88,7 +95,10 @@ public final class Maintenance {
     private SteppedWork prune(Set<StoredBackup> expired, int kept, Instant now) {
         return SteppedWork.sequence(
                 () -> SteppedWork.forEach(
-                        List.copyOf(expired), DELETIONS_PER_STEP, (backup, pace) -> repository.deleteBackup(backup)),
+                        List.copyOf(expired), DELETIONS_PER_STEP, (backup, pace) -> {
+repository.deleteBackup(backup);
+onDeleted.accept(backup);
+}),
                 () -> repository.progressFiles().expire(now, this::keepForUnfinishedBackup),
                 packs::removeUnmarked,
                 () -> {

@@ -31,7 +31,7 @@ public final class LifecycleEvaluation {
     public static final String MINIMUM_VARIES = "varies_by_storage_class";
 
     private static final long MIN_TRANSITION_BYTES = 128 * 1024;
-    private static final int DAYS_OF_UPLOADS_WITHOUT_RULE = 30;
+    public static final int DAYS_OF_UPLOADS_WITHOUT_RULE = 30;
 
     /** Only those that are enabled. */
     private final List<ExpiryRule> rules;
@@ -78,35 +78,39 @@ public final class LifecycleEvaluation {
                 .min(Comparator.comparing(Expiry::at));
     }
 
-    /** Whether a current version that is no delete marker has expired. */
-    public boolean isExpired(Version current, Instant now) {
-        return expiry(current).map(expiry -> !now.isBefore(expiry.at())).orElse(false);
+    /** Returns the id of the rule by which a current version that is no delete marker has expired; empty if it stays. */
+    public Optional<String> expiredBy(Version current, Instant now) {
+        return expiry(current).filter(expiry -> !now.isBefore(expiry.at())).map(Expiry::ruleId);
     }
 
     /**
-     * Whether a delete marker that is the only version of its key has expired. Rules with an expiration in days apply
+     * Like {@link #expiredBy}, for a delete marker that is the only version of its key. Rules with an expiration in days apply
      * to such markers too.
      */
-    public boolean isMarkerExpired(Version marker, Instant now) {
+    public Optional<String> markerExpiredBy(Version marker, Instant now) {
         return rules.stream()
                 .filter(rule -> matches(rule, marker.key()))
                 .filter(rule -> rule.getTagsMap().isEmpty())
-                .anyMatch(rule -> rule.getExpiredObjectDeleteMarker()
-                        || rule.hasExpirationDays() && !now.isBefore(after(marker.since(), rule.getExpirationDays())));
+                .filter(rule -> rule.getExpiredObjectDeleteMarker()
+                        || rule.hasExpirationDays() && !now.isBefore(after(marker.since(), rule.getExpirationDays())))
+                .findFirst()
+                .map(ExpiryRule::getId);
     }
 
     /**
-     * Whether a noncurrent version has expired.
+     * Like {@link #expiredBy}, for a noncurrent version.
      *
      * @param newerNoncurrent number of noncurrent versions of the key that are newer
      */
-    public boolean isNoncurrentExpired(Version version, int newerNoncurrent, Instant now) {
+    public Optional<String> noncurrentExpiredBy(Version version, int newerNoncurrent, Instant now) {
         return rules.stream()
                 .filter(rule -> matches(rule, version))
-                .anyMatch(rule -> (rule.hasNoncurrentDays()
+                .filter(rule -> (rule.hasNoncurrentDays()
                                 ? !now.isBefore(after(version.since(), rule.getNoncurrentDays()))
                                 : rule.getNewerNoncurrentVersions() > 0)
-                        && newerNoncurrent >= rule.getNewerNoncurrentVersions());
+                        && newerNoncurrent >= rule.getNewerNoncurrentVersions())
+                .findFirst()
+                .map(ExpiryRule::getId);
     }
 
     /**

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.AppenderBase;
+import io.moorage.admin.jobs.DeletionLog;
 import io.moorage.cli.TerminalText;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import java.io.FileOutputStream;
@@ -65,6 +66,7 @@ public final class ServeLogging implements SLF4JServiceProvider {
     public void initialize() {
         context.setMDCAdapter(mdc);
         LEVELS.forEach((name, level) -> context.getLogger(name).setLevel(level));
+        context.getLogger(DeletionLog.NAME).setLevel(Level.INFO);
         OUTPUT.setContext(context);
         OUTPUT.start();
         context.getLogger("ROOT").addAppender(OUTPUT);

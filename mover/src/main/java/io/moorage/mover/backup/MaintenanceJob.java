@@ -1,5 +1,6 @@
 package io.moorage.mover.backup;
 
+import io.moorage.admin.jobs.DeletionLog;
 import io.moorage.admin.jobs.RetentionRules;
 import io.moorage.backup.Maintenance;
 import io.moorage.backup.MissingFiles;
@@ -131,7 +132,9 @@ public final class MaintenanceJob extends RepositoryJob {
                     work.getKeep(),
                     ZoneId.of(work.getTimeZone())));
         }
-        Maintenance maintenance = new Maintenance(repository);
+        Maintenance maintenance = new Maintenance(repository, backup -> DeletionLog.record(
+                "deleted backup " + backup.id() + " of " + Reasons.foreign(String.join(", ", backup.paths())) + ", taken at " + backup.at(),
+                "spec.keep of ScheduledBackup " + work.getSchedule()));
         return new Attempt(maintenance, maintenance.daily(expired, previous, now, work.getVerifyDays()), false);
     }
 

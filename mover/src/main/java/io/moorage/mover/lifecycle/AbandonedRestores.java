@@ -1,5 +1,6 @@
 package io.moorage.mover.lifecycle;
 
+import io.moorage.admin.jobs.DeletionLog;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeStore;
 import io.moorage.protocol.StoreLimits;
@@ -26,6 +27,9 @@ final class AbandonedRestores {
                 .getCommonPrefixesList()) {
             if (!hasPartSince(hidden, directory, now.minus(MAX_IDLE))) {
                 hidden.deleteWholeTree(directory, PAGE, CallOptions.DEFAULT);
+                DeletionLog.record(
+                        "deleted the parts of a half-restored file in volume " + volume.volume().name(),
+                        "no restore has continued it for " + MAX_IDLE.toDays() + " days");
             }
         }
     }

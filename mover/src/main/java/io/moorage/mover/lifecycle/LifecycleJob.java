@@ -103,12 +103,15 @@ public final class LifecycleJob implements Job {
         Instant now = cluster.clock().instant();
         if (haveChanged || (scan == null && !now.isBefore(scanAfter(idleSince, day)))) {
             boolean listsVersions = wanted.stream().anyMatch(ExpiryRule::getEnabled);
-            scan = new LifecycleScan(cluster.client().store(volume), listsVersions, pageSize, removed);
+            close();
+            ScanDeletions deletions = new ScanDeletions(volume.name(), this::mayBeEncrypted, removed, now);
+            scan = new LifecycleScan(cluster.client().store(volume), listsVersions, pageSize, deletions);
         }
         if (scan != null) {
             if (advance(scan, new LifecycleEvaluation(wanted, day), now)) {
                 return Next.MORE;
             }
+            scan.flushLog();
             mountRefusal = scan.mountRefusal();
             scan = null;
             idleSince = cluster.clock().instant();
@@ -118,6 +121,21 @@ public final class LifecycleJob implements Job {
             return Next.waiting(mountRefusal, Comparators.min(pause, MAX_PAUSE));
         }
         return Next.idle(hasRules() ? Comparators.min(pause, MAX_PAUSE) : pause);
+    }
+
+    /** Also asks the storage nodes, because the clone of an encrypted volume has no spec.encryption. */
+    private boolean mayBeEncrypted() {
+        if (cluster.wish(volume.name()).map(VolumeWish::getWantsEncryption).orElse(true)) {
+            return true;
+        }
+        try {
+            return cluster.describe()
+                    .group(cluster.client().directory().current(volume.group()))
+                    .map(home -> home.leader().isEmpty() || home.keys().exist())
+                    .orElse(true);
+        } catch (MoorageException e) {
+            return true;
+        }
     }
 
     /** Ids are unique only within a group. A group that was recovered continues under another id. */
@@ -188,6 +206,7 @@ public final class LifecycleJob implements Job {
     @Override
     public void close() {
         if (scan != null) {
+            scan.flushLog();
             scan.rewindKey();
         }
     }

@@ -1,6 +1,5 @@
 package io.moorage.mover.lifecycle;
 
-import io.micrometer.core.instrument.Counter;
 import io.moorage.admin.lifecycle.LifecycleEvaluation;
 import io.moorage.admin.lifecycle.LifecycleEvaluation.Version;
 import io.moorage.admin.lifecycle.ObjectRecords;
@@ -10,6 +9,8 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.VersionListing;
 import io.moorage.client.VolumeStore;
+import io.moorage.mover.lifecycle.ScanDeletions.Cause;
+import io.moorage.mover.lifecycle.ScanDeletions.Kind;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Entry;
@@ -23,6 +24,7 @@ import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.SiteRole;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 final class LifecycleScan {
     /** Appended to a prefix, it sorts after every key with that prefix. */
     private static final String LAST = Character.toString(Character.MAX_CODE_POINT);
+
+    private static final Cause UPLOAD_WITHOUT_RULE = new Cause(Kind.UPLOAD, "uploads expire after " + LifecycleEvaluation.DAYS_OF_UPLOADS_WITHOUT_RULE + " days");
 
     /** What the versions of a key that were examined so far mean for its older ones, which may be on the next page. */
     private static final class OpenKey {
@@ -57,7 +61,7 @@ final class LifecycleScan {
     private final VolumeStore store;
     private final boolean listsVersions;
     private final int pageSize;
-    private final Counter removed;
+    private final ScanDeletions deletions;
 
     /** A standby applies the rules only to its noncurrent versions. Its current entries follow those of the primary. */
     private boolean isStandby;
@@ -73,15 +77,16 @@ final class LifecycleScan {
     private String mountRefusal = "";
 
     /** @param listsVersions false if only uploads can expire */
-    LifecycleScan(VolumeStore store, boolean listsVersions, int pageSize, Counter removed) {
+    LifecycleScan(VolumeStore store, boolean listsVersions, int pageSize, ScanDeletions deletions) {
         this.store = store;
         this.listsVersions = listsVersions;
         this.pageSize = pageSize;
-        this.removed = removed;
+        this.deletions = deletions;
     }
 
     /** Applies the rules to the next page, and returns whether another follows. Call {@link #rewindKey} after a failure. */
     boolean advance(LifecycleEvaluation rules, Instant now) {
+        deletions.flushIfDue(now);
         isStandby = store.replication().read().getReplication().getRole() == SiteRole.SITE_ROLE_STANDBY;
         if (isStandby) {
             return listsVersions && expireVersions(rules, now);
@@ -94,6 +99,11 @@ final class LifecycleScan {
             return listsUploads || listsVersions;
         }
         return expireVersions(rules, now);
+    }
+
+    /** Logs the remaining deletions. Call it whenever the scan ends or pauses. */
+    void flushLog() {
+        deletions.flush();
     }
 
     String mountRefusal() {
@@ -116,7 +126,10 @@ final class LifecycleScan {
         for (UploadDirectory upload : uploads) {
             if (rules.isUploadExpired(upload.key(), upload.initiated(), now)) {
                 upload.delete(store, CallOptions.DEFAULT);
-                removed.increment();
+                Cause cause = rules.abortion(upload.key(), upload.initiated())
+                        .map(expiry -> Cause.byRule(Kind.UPLOAD, expiry.ruleId()))
+                        .orElse(UPLOAD_WITHOUT_RULE);
+                deletions.add(cause, upload.key());
             }
         }
         // Skips the remaining parts of the last upload.
@@ -151,7 +164,8 @@ final class LifecycleScan {
         Entry entry = listed.getEntry();
         Version version = Version.of(key.key, entry);
         if (!listed.getLatest()) {
-            if (!rules.isNoncurrentExpired(version, key.keptNoncurrent, now) || !deleteVersion(entry)) {
+            Optional<String> rule = rules.noncurrentExpiredBy(version, key.keptNoncurrent, now);
+            if (rule.isEmpty() || !deleteVersion(entry, Cause.byRule(Kind.NONCURRENT_VERSION, rule.get()))) {
                 key.kept++;
                 rules.transition(version, false, key.keptNoncurrent++, ObjectRecords.storageClass(entry), now)
                         .ifPresent(due -> setClass(entry, due));
@@ -162,8 +176,9 @@ final class LifecycleScan {
             key.kept++;
         } else {
             key.kept++;
-            if (rules.isExpired(version, now)) {
-                deleteCurrent(entry);
+            Optional<String> rule = rules.expiredBy(version, now);
+            if (rule.isPresent()) {
+                deleteCurrent(entry, Cause.byRule(Kind.FILE, rule.get()));
             } else {
                 rules.transition(version, true, 0, ObjectRecords.storageClass(entry), now)
                         .ifPresent(due -> setClass(entry, due));
@@ -176,8 +191,9 @@ final class LifecycleScan {
             return;
         }
         Entry marker = open.marker;
-        if (marker != null && open.kept == 0 && rules.isMarkerExpired(Version.of(open.key, marker), now)) {
-            deleteVersion(marker);
+        if (marker != null && open.kept == 0) {
+            rules.markerExpiredBy(Version.of(open.key, marker), now)
+                    .ifPresent(rule -> deleteVersion(marker, Cause.byRule(Kind.DELETE_MARKER, rule)));
         }
         finishedKey = open.key;
         open = null;
@@ -208,10 +224,10 @@ final class LifecycleScan {
     }
 
     /** Deletes like a client without a version id: a versioned volume gets a delete marker. */
-    private void deleteCurrent(Entry entry) {
+    private void deleteCurrent(Entry entry, Cause cause) {
         Precondition unchanged =
                 Precondition.newBuilder().addVersionAnyOf(entry.getVersion()).build();
-        attempt(() -> {
+        attempt(entry.getKey(), cause, () -> {
             if (entry.getKey().endsWith("/")) {
                 store.versions().deleteDirectoryMarker(entry.getKey(), unchanged, CallOptions.DEFAULT);
             } else {
@@ -220,16 +236,16 @@ final class LifecycleScan {
         });
     }
 
-    private boolean deleteVersion(Entry entry) {
-        return attempt(() -> store.versions()
+    private boolean deleteVersion(Entry entry, Cause cause) {
+        return attempt(entry.getKey(), cause, () -> store.versions()
                 .deleteVersion(entry.getKey(), VersionedStore.version(entry.getVersion()), false, CallOptions.DEFAULT));
     }
 
     /** Returns false if the version is locked or mounted exclusively, or was replaced in the meantime. */
-    private boolean attempt(Runnable deletion) {
+    private boolean attempt(String key, Cause cause, Runnable deletion) {
         try {
             deletion.run();
-            removed.increment();
+            deletions.add(cause, key);
             return true;
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_MOUNTED_EXCLUSIVELY) {
@@ -238,6 +254,9 @@ final class LifecycleScan {
             }
             if (e.code() == ErrorCode.ERROR_CODE_LOCKED || e.code() == ErrorCode.ERROR_CODE_PRECONDITION_FAILED) {
                 return false;
+            }
+            if (e.mayHaveTakenEffect()) {
+                deletions.addUnknown(cause, key);
             }
             throw e;
         }

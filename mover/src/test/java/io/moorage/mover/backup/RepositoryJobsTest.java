@@ -45,6 +45,7 @@ import io.moorage.protocol.v1.RestoreWork;
 import io.moorage.protocol.v1.SiteRole;
 import io.moorage.protocol.v1.StoreLocation;
 import io.moorage.protocol.v1.VersioningState;
+import io.moorage.testkit.LoggedDeletions;
 import io.moorage.testkit.OneNodeCluster;
 import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestFiles;
@@ -84,6 +85,9 @@ class RepositoryJobsTest {
 
     @TempDir
     Path directory;
+
+    @RegisterExtension
+    final LoggedDeletions deletions = new LoggedDeletions();
 
     private final LongAccumulator largestTake = new LongAccumulator(Math::max, 0);
     private final AtomicLong paced = new AtomicLong();
@@ -400,6 +404,7 @@ class RepositoryJobsTest {
             assertRestores(latest, files);
         }
         assertThat(storedIds()).containsExactlyInAnyOrder(latest, manual, ofLostVolume);
+        assertThat(deletions.lines()).isNotEmpty().allMatch(line -> line.endsWith("rule: spec.keep of ScheduledBackup nightly") && !line.contains(latest));
     }
 
     @Test

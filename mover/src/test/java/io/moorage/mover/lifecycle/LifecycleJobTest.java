@@ -36,6 +36,7 @@ import io.moorage.protocol.v1.Upkeep;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeWish;
 import io.moorage.testkit.InProcessCluster;
+import io.moorage.testkit.LoggedDeletions;
 import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestMounts;
 import java.io.IOException;
@@ -51,6 +52,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Steps jobs by hand, with pages of two entries and a fake clock. */
@@ -60,6 +62,9 @@ class LifecycleJobTest {
 
     private static InProcessCluster nodes;
     private static int volumes;
+
+    @RegisterExtension
+    final LoggedDeletions deletions = new LoggedDeletions();
 
     private final MeterRegistry registry = new SimpleMeterRegistry();
     private final VolumeStore store = nodes.volume("volume-" + ++volumes);
@@ -173,6 +178,51 @@ class LifecycleJobTest {
         assignAfter(Duration.ofDays(1), EXPIRE);
         assertThat(finishScan().state()).isEqualTo(JobState.JOB_STATE_IDLE);
         assertThat(keys()).isEmpty();
+    }
+
+    @Test
+    void eachDeletionIsLoggedWithItsRule() throws IOException {
+        enableVersioning();
+        putAll("old/it's\u2028", "stays");
+        ExpiryRule current = rule().setId("a").setPrefix("old/").setExpirationDays(1).build();
+        ExpiryRule noncurrent = rule().setId("b").setNoncurrentDays(1).build();
+        for (int scan = 0; scan < 2; scan++) {
+            assignAfter(Duration.ofDays(3), noncurrent, current);
+            finishScan();
+        }
+        String key = " '" + store.volume().name() + ":old/it\\'s\\u2028'; rule: spec.lifecycle ";
+        assertThat(deletions.lines())
+                .containsExactly(
+                        "deleted file" + key + "'a'",
+                        "deleted noncurrent version" + key + "'b'",
+                        "deleted delete marker" + key + "'a'");
+    }
+
+    @Test
+    void theLogHasNoKeyOfAnEncryptedVolume() throws IOException {
+        putAll("a", "b", "c");
+        now = now.plus(Duration.ofDays(3));
+        assign(wish(EXPIRE).setWantsEncryption(true));
+        finishScan();
+        assertThat(deletions.lines())
+                .containsExactly("deleted 3 files in '" + store.volume().name() + ":...'; rule: spec.lifecycle 'rule'");
+    }
+
+    @Test
+    void manyDeletionsShareOneLineAMinute() {
+        ScanDeletions scan = new ScanDeletions("v", () -> false, registry.counter("removed"), now);
+        ScanDeletions.Cause cause = ScanDeletions.Cause.byRule(ScanDeletions.Kind.FILE, "r");
+        for (int i = 0; i < 150_000; i++) {
+            scan.flushIfDue(now.plusMillis(i));
+            scan.add(cause, "k" + i);
+        }
+        scan.flush();
+        assertThat(deletions.lines().subList(ScanDeletions.MAX_SINGLE_LINES - 1, deletions.lines().size()))
+                .containsExactly(
+                        "deleted file 'v:k999'; rule: spec.lifecycle 'r'",
+                        "deleted 59000 files from 'v:k1000' to 'v:k59999'; rule: spec.lifecycle 'r'",
+                        "deleted 60000 files from 'v:k60000' to 'v:k119999'; rule: spec.lifecycle 'r'",
+                        "deleted 30000 files from 'v:k120000' to 'v:k149999'; rule: spec.lifecycle 'r'");
     }
 
     @Test
@@ -317,6 +367,7 @@ class LifecycleJobTest {
                 .allMatch(entry -> entry.getKey().startsWith(recent.path()));
         assertThat(keys()).containsExactly("a");
         assertThat(removed()).isEqualTo(2);
+        assertThat(deletions.lines()).hasSize(2).allMatch(line -> line.endsWith("rule: uploads expire after 30 days"));
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.moorage.operator.keys;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.fabric8.kubernetes.client.KubernetesClient;
+import io.moorage.admin.jobs.DeletionLog;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
@@ -304,6 +305,7 @@ public final class KeyTasks {
                 .keySet()
                 .forEach(id -> client.admin()
                         .eraseReplica(snapshot.node(id).orElseThrow().address(), home.id()));
+        DeletionLog.record("deleted group " + home.id(), "its key is gone and its volumes are deleted");
         events.normal(
                 cluster,
                 Reason.DATA_DELETED,

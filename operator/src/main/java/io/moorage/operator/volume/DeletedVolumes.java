@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Namespace;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.moorage.admin.jobs.DeletionLog;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
@@ -343,6 +344,11 @@ public final class DeletedVolumes {
             catalogs.latest(cluster)
                     .flatMap(catalog -> catalog.group(group))
                     .ifPresent(volumes -> volumes.remove(volume.getId()));
+            DeletionLog.record(
+                    "deleted the data of Volume " + namespace() + "/" + name + ", with " + volume.getUsage().getEntries() + " entries",
+                    force
+                            ? "deletionPolicy Delete, after spec.keepDeletedFor and the history window have passed"
+                            : "a deleted Volume that is empty or an unfinished clone is not kept");
             if (force) {
                 events.normal(
                         cluster,
@@ -368,6 +374,9 @@ public final class DeletedVolumes {
                 } else {
                     operations.releaseAfter(group, snapshot.getVolumeId(), snapshot.getName(), keep);
                 }
+                DeletionLog.record(
+                        "the state of the deleted snapshot " + snapshot.getName() + " in namespace " + namespace() + " is released at " + now.plus(keep),
+                        "spec.keepDeletedFor");
             }
         }
 

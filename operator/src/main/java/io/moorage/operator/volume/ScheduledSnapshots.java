@@ -3,6 +3,8 @@ package io.moorage.operator.volume;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.informers.cache.Cache;
+import io.moorage.admin.jobs.DeletionLog;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.Snapshot.SnapshotSpec;
@@ -103,6 +105,9 @@ final class ScheduledSnapshots {
         for (Snapshot snapshot : plan.expired()) {
             release.accept(snapshot);
             kubernetes.resource(snapshot).delete();
+            DeletionLog.record(
+                    "deleted Snapshot " + Cache.metaNamespaceKeyFunc(snapshot) + " of Volume " + volume.getMetadata().getName(),
+                    fieldOf(volume) + ".keep");
             events.normal(
                     volume,
                     Reason.SNAPSHOT_EXPIRED,

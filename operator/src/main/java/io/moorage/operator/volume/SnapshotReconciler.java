@@ -1,5 +1,6 @@
 package io.moorage.operator.volume;
 
+import io.fabric8.kubernetes.client.informers.cache.Cache;
 import io.javaoperatorsdk.operator.api.config.informer.Informer;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
 import io.javaoperatorsdk.operator.api.reconciler.ControllerConfiguration;
@@ -8,6 +9,7 @@ import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.api.reconciler.UpdateControl;
 import io.javaoperatorsdk.operator.processing.event.source.EventSource;
 import io.javaoperatorsdk.operator.processing.retry.GradualRetry;
+import io.moorage.admin.jobs.DeletionLog;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.Snapshot.SnapshotStatus;
@@ -107,7 +109,7 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
         if (SnapshotLifecycle.expiration(snapshot.getStatus(), expireAfter)
                 .filter(expiration -> !expiration.isAfter(now))
                 .isPresent()) {
-            return delete(snapshot, context, Reason.EXPIRED, "deleting it, because it is older than spec.expireAfter");
+            return delete(snapshot, context, Reason.EXPIRED, "it is older than spec.expireAfter");
         }
         if (isClusterWide(snapshot)) {
             SnapshotStatusBuilder status = snapshot.getStatus() == null
@@ -124,14 +126,14 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
         recordOrigin(snapshot, step, context);
         if (isOrphan && step.readiness().reason() == Reason.STATE_LOST) {
             // Its schedule would wait for it for ever.
-            return delete(snapshot, context, Reason.STATE_LOST, "deleting it, because its state is gone");
+            return delete(snapshot, context, Reason.STATE_LOST, "its state is gone");
         }
         if (isOrphan && lifecycle.isDataDeleted(snapshot, name -> findCluster(snapshot, name, context))) {
             return delete(
                     snapshot,
                     context,
                     Reason.VOLUME_DELETED,
-                    "deleting it, because the data of its Volume was deleted");
+                    "the data of its Volume was deleted");
         }
         return write(snapshot, step, step.status(snapshot, now), isOrphan, now);
     }
@@ -190,14 +192,15 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
 
     /** Frees the space at once; after a deletion by others it stays for spec.keepDeletedFor of the StorageCluster. */
     private UpdateControl<Snapshot> delete(
-            Snapshot snapshot, Context<Snapshot> context, Reason reason, String message) {
-        events.normal(snapshot, reason, message);
+            Snapshot snapshot, Context<Snapshot> context, Reason reason, String why) {
+        events.normal(snapshot, reason, "deleting it, because " + why);
         if (isClusterWide(snapshot)) {
             clusterWide.release(snapshot, name -> findCluster(snapshot, name, context), context.getClient());
         } else {
             lifecycle.release(snapshot, name -> findCluster(snapshot, name, context));
         }
         context.getClient().resource(snapshot).delete();
+        DeletionLog.record("deleted Snapshot " + Cache.metaNamespaceKeyFunc(snapshot), why);
         return UpdateControl.noUpdate();
     }
 }

@@ -26,6 +26,7 @@ import io.moorage.operator.testing.FakeVolumeOperations;
 import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.VolumeSpec;
+import io.moorage.testkit.LoggedDeletions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -33,9 +34,13 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 class DeletedVolumesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @RegisterExtension
+    final LoggedDeletions deletions = new LoggedDeletions();
 
     private final TestKubernetes kubernetes = new TestKubernetes();
     private final FakeVolumeOperations nodes = new FakeVolumeOperations();
@@ -115,6 +120,7 @@ class DeletedVolumesTest {
         assertThat(nodes.named(group, "v")).isEmpty();
         assertThat(deleted.list(cluster())).isEmpty();
         assertThat(kubernetes.events("c")).contains("DataExpires", "DataDeleted");
+        assertThat(deletions.lines()).singleElement().asString().contains("/v, with 3 entries", "spec.keepDeletedFor");
     }
 
     @Test

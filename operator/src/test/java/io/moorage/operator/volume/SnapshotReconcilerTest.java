@@ -16,6 +16,7 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.testing.FakeVolumeOperations;
 import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.protocol.GroupId;
+import io.moorage.testkit.LoggedDeletions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -23,9 +24,13 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 class SnapshotReconcilerTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @RegisterExtension
+    final LoggedDeletions deletions = new LoggedDeletions();
 
     private final TestKubernetes kubernetes = new TestKubernetes();
     private final FakeVolumeOperations nodes = new FakeVolumeOperations();
@@ -110,6 +115,7 @@ class SnapshotReconcilerTest {
         awaitGone("s");
         assertThat(nodes.pins(group)).isEmpty();
         assertThat(kubernetes.events("s")).contains("Created", "Expired");
+        await().untilAsserted(() -> assertThat(deletions.lines()).anyMatch(line -> line.endsWith("/s; rule: it is older than spec.expireAfter")));
     }
 
     @Test

@@ -46,6 +46,7 @@ import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.RetentionMode;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
+import io.moorage.testkit.LoggedDeletions;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -57,9 +58,13 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 class VolumeReconcilerTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @RegisterExtension
+    final LoggedDeletions deletions = new LoggedDeletions();
 
     private final TestKubernetes kubernetes = new TestKubernetes();
     private final FakeVolumeOperations nodes = new FakeVolumeOperations();
@@ -612,6 +617,7 @@ class VolumeReconcilerTest {
         assertThat(snapshots()).as("those of the former schedule stay").hasSize(3);
         edit("v", spec -> spec.snapshots(daily.suspend(true).build()));
         await().atMost(PATIENCE).until(() -> get("v").getStatus().nextSnapshotTime() == null);
+        await().atMost(PATIENCE).untilAsserted(() -> assertThat(deletions.lines()).anyMatch(line -> line.endsWith("/former-0 of Volume v; rule: spec.snapshots.keep")));
     }
 
     @Test

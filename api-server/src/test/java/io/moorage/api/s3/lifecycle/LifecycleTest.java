@@ -52,8 +52,8 @@ class LifecycleTest {
 
         assertThat(LifecycleConfiguration.header(evaluation.expiry(object).orElseThrow()))
                 .isEqualTo("expiry-date=\"Fri, 19 Jan 2024 00:00:00 GMT\", rule-id=\"rule-1\"");
-        assertThat(evaluation.isExpired(object, day(19).minusMillis(1))).isFalse();
-        assertThat(evaluation.isExpired(object, day(19))).isTrue();
+        assertThat(evaluation.expiredBy(object, day(19).minusMillis(1))).isEmpty();
+        assertThat(evaluation.expiredBy(object, day(19))).isPresent();
         assertThat(evaluation.expiry(object("log", 1))).isEmpty();
     }
 
@@ -80,7 +80,7 @@ class LifecycleTest {
             {"<Filter><And><Prefix>b</Prefix>" + tag.formatted("log") + "</And></Filter>", false},
             {"<Filter><And><Prefix>a</Prefix>" + tag.formatted("log") + "</And></Filter>", true},
         }) {
-            assertThat(evaluation(rule((String) filter[0], expire)).isExpired(object("a", 10), day(20)))
+            assertThat(evaluation(rule((String) filter[0], expire)).expiredBy(object("a", 10), day(20)).isPresent())
                     .as((String) filter[0])
                     .isEqualTo(filter[1]);
         }
@@ -92,10 +92,10 @@ class LifecycleTest {
                 rule(
                         "<Filter/>",
                         "<NoncurrentVersionExpiration><NoncurrentDays>1</NoncurrentDays><NewerNoncurrentVersions>2</NewerNoncurrentVersions></NoncurrentVersionExpiration>"));
-        assertThat(evaluation.isNoncurrentExpired(object("a", 1), 2, day(17))).isTrue();
-        assertThat(evaluation.isNoncurrentExpired(object("a", 1), 1, day(17))).isFalse();
-        assertThat(evaluation.isNoncurrentExpired(object("a", 1), 2, day(16))).isFalse();
-        assertThat(evaluation.isExpired(object("a", 1), day(31))).isFalse();
+        assertThat(evaluation.noncurrentExpiredBy(object("a", 1), 2, day(17))).isPresent();
+        assertThat(evaluation.noncurrentExpiredBy(object("a", 1), 1, day(17))).isEmpty();
+        assertThat(evaluation.noncurrentExpiredBy(object("a", 1), 2, day(16))).isEmpty();
+        assertThat(evaluation.expiredBy(object("a", 1), day(31))).isEmpty();
     }
 
     @Test
@@ -104,11 +104,10 @@ class LifecycleTest {
         assertThat(evaluation(rule(
                                 "<Filter/>",
                                 "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>"))
-                        .isMarkerExpired(marker, WRITTEN))
-                .isTrue();
+                        .markerExpiredBy(marker, WRITTEN)).isPresent();
         LifecycleEvaluation days = evaluation(rule("<Filter/>", "<Expiration><Days>1</Days></Expiration>"));
-        assertThat(days.isMarkerExpired(marker, day(16))).isFalse();
-        assertThat(days.isMarkerExpired(marker, day(17))).isTrue();
+        assertThat(days.markerExpiredBy(marker, day(16))).isEmpty();
+        assertThat(days.markerExpiredBy(marker, day(17))).isPresent();
         LifecycleEvaluation uploads = evaluation(
                 rule(
                         "<Filter><Prefix>a</Prefix></Filter>",
@@ -204,8 +203,8 @@ class LifecycleTest {
                 rule(
                         "<Filter/>",
                         "<NoncurrentVersionExpiration><NewerNoncurrentVersions>2</NewerNoncurrentVersions></NoncurrentVersionExpiration>"));
-        assertThat(evaluation.isNoncurrentExpired(object("a", 1), 1, day(30))).isFalse();
-        assertThat(evaluation.isNoncurrentExpired(object("a", 1), 2, WRITTEN)).isTrue();
+        assertThat(evaluation.noncurrentExpiredBy(object("a", 1), 1, day(30))).isEmpty();
+        assertThat(evaluation.noncurrentExpiredBy(object("a", 1), 2, WRITTEN)).isPresent();
     }
 
     @Test
