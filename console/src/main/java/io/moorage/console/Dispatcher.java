@@ -84,10 +84,8 @@ public final class Dispatcher implements ConsoleHost.Pages {
         nameResource(exchange, route, exchange::query);
         if (!BrowserGuard.isSameOrigin(request)) {
             exchange.audit()
-                    .setRefused(
-                            logins.login(visit).map(Logins.Login::origin).orElse(SignIn.NONE),
-                            BrowserGuard.OTHER_ORIGIN);
-            throw new Problem(403, "forbidden", "a web page of another origin may not change anything here");
+                    .setSigner(logins.login(visit).map(Logins.Login::origin).orElse(SignIn.NONE));
+            throw Problem.forbidden(BrowserGuard.OTHER_ORIGIN, "a web page of another origin may not change anything here");
         }
         boolean isGet = route.method().equals("GET");
         String query = Objects.requireNonNullElse(request.getQueryString(), "");
@@ -139,9 +137,8 @@ public final class Dispatcher implements ConsoleHost.Pages {
                     .header(
                             "X-Moorage-User",
                             PercentCoding.encode(visit.principal().personId()));
-            visit.exchange().audit().setRefused("the CSRF token is not that of the login");
-            throw new Problem(
-                    403, "forbidden", "this page belongs to another login; copy what you typed, and reload the page");
+            throw Problem.forbidden(
+                    "the CSRF token is not that of the login", "this page belongs to another login; copy what you typed, and reload the page");
         }
     }
 

@@ -142,6 +142,10 @@ public final class AuditOracle implements AutoCloseable {
                     call,
                     call.field("outcome").matches(isMalformed ? "refused|failed" : "refused"),
                     "the outcome refused");
+            expect(
+                    call,
+                    !call.field("outcome").equals("refused") || !call.field("rule").matches("|HTTP \\d+"),
+                    "the rule that refused");
             expect(call, call.field("person").equals(person), "the person '" + person + "'");
             expect(call, call.field("resource").contains(resource), "the resource " + resource);
             expectStatus(call);

@@ -46,6 +46,20 @@ public final class Problem extends HttpError {
         return new Problem(404, "not-found", detail);
     }
 
+    /** @param rule for the audit log; see {@link RequestOutcome#rule} */
+    public static Problem forbidden(String rule, String detail) {
+        Problem problem = new Problem(403, "forbidden", detail);
+        problem.refusedBy(rule);
+        return problem;
+    }
+
+    /** @param detail is also the rule in the audit log, so it must not quote the credentials */
+    public static Problem unauthenticated(String detail) {
+        Problem problem = new Problem(401, "unauthenticated", detail);
+        problem.refusedBy(detail);
+        return problem;
+    }
+
     /** The response to a path that this server does not serve. */
     public static Problem noRoute(String detail) {
         Problem problem = notFound(detail);
@@ -68,6 +82,7 @@ public final class Problem extends HttpError {
             detail += ". It may nevertheless have taken effect, or may yet do so: look before you repeat it";
         }
         Problem problem = new Problem(status(e.code()), known(code), detail);
+        problem.answers(e);
         if (e.code() == ErrorCode.ERROR_CODE_PRECONDITION_FAILED) {
             problem.currentVersion = e.currentVersion();
         }
@@ -114,11 +129,8 @@ public final class Problem extends HttpError {
 
     public Problem withPossibleEffect() {
         mayHaveTakenEffect = true;
+        endsAs(RequestOutcome.Kind.UNKNOWN);
         return this;
-    }
-
-    public boolean mayHaveTakenEffect() {
-        return mayHaveTakenEffect != null;
     }
 
     @Override

@@ -134,8 +134,7 @@ public final class CursorsApi {
     private Versioned<Cursor> find(HttpExchange exchange) {
         Versioned<Cursor> cursor = records.get(recordName(exchange)).orElseThrow(() -> notFound(exchange));
         if (!maySee(exchange, cursor.value())) {
-            exchange.audit().setRefused("no grant shows the cursor");
-            throw notFound(exchange);
+            throw notFound(exchange).refusedBy("no grant shows the cursor");
         }
         return cursor;
     }

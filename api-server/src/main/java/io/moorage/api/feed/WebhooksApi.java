@@ -114,8 +114,7 @@ public final class WebhooksApi {
         Webhook webhook =
                 webhooks.get(recordName(exchange)).map(Versioned::value).orElseThrow(() -> notFound(exchange));
         if (!maySee(exchange, webhook)) {
-            exchange.audit().setRefused("no grant shows the webhook");
-            throw notFound(exchange);
+            throw notFound(exchange).refusedBy("no grant shows the webhook");
         }
         return webhook;
     }

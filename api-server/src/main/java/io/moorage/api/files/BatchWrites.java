@@ -1,6 +1,7 @@
 package io.moorage.api.files;
 
 import io.moorage.api.errors.Problem;
+import io.moorage.api.errors.RequestOutcome;
 import io.moorage.api.http.BatchedRequest;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.limits.LimitExceededException;
@@ -92,7 +93,7 @@ public final class BatchWrites {
 
         void refuse(Problem refusal) {
             problem = refusal;
-            request.setStatus(refusal.status());
+            request.setOutcome(refusal.outcome());
         }
     }
 
@@ -139,7 +140,7 @@ public final class BatchWrites {
             } finally {
                 turn.release();
             }
-            allowed.stream().filter(item -> item.problem == null).forEach(item -> item.request.setStatus(200));
+            allowed.stream().filter(item -> item.problem == null).forEach(item -> item.request.setOutcome(RequestOutcome.of(200)));
         }
 
         private void checkRight(Item item) {
@@ -160,7 +161,9 @@ public final class BatchWrites {
                         exchange.chargeBatched(item.problem == null);
                     }
                 } catch (LimitExceededException e) {
-                    item.refuse(new Problem(429, "rate-limited", Reasons.of(e)));
+                    Problem limited = new Problem(429, "rate-limited", Reasons.of(e));
+                    limited.refusedBy(Reasons.of(e));
+                    item.refuse(limited);
                 }
             }
         }

@@ -1,7 +1,9 @@
 package io.moorage.api.files;
 
 import com.google.protobuf.ByteString;
+import io.moorage.api.errors.HttpError;
 import io.moorage.api.errors.Problem;
+import io.moorage.api.errors.RequestOutcome;
 import io.moorage.api.http.EntryPath;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.client.CallOptions;
@@ -62,8 +64,7 @@ final class TreeDeletion {
                 if (deleted == 0) {
                     throw e;
                 }
-                exchange.audit().setIncomplete();
-                Problem problem = Problem.of(e).withPossibleEffect();
+                HttpError problem = Problem.of(e).withPossibleEffect().endsAs(RequestOutcome.Kind.PARTLY);
                 throw problem.status() == 503 ? problem.header("Retry-After", "1") : problem;
             }
             deleted += page.getEntries();

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.moorage.api.errors.Problem;
+import io.moorage.api.errors.RequestOutcome;
 import io.moorage.api.history.StateSelector;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.kv.Watchers;
@@ -106,7 +107,8 @@ public final class MountsApi {
             case MOUNT_ERROR_OUTCOME_UNKNOWN -> 503;
             default -> 409;
         };
-        exchange.auditKey(exchange.pathParam("volume"), request.getRoot() + "*", status);
+        exchange.auditKey(exchange.pathParam("volume"), request.getRoot() + "*", "",
+                error == MountError.MOUNT_ERROR_DENIED ? RequestOutcome.refused(status, "the mount may not make this change") : RequestOutcome.of(status));
     }
 
     private static MountResponse refusal(MountError error, String message) {
@@ -250,7 +252,7 @@ public final class MountsApi {
                     exchange.chargeBatched(true);
                 }
             } catch (LimitExceededException e) {
-                exchange.auditKey(volume, request.getRoot() + "*", 429);
+                exchange.auditKey(volume, request.getRoot() + "*", "", RequestOutcome.refused(429, Reasons.of(e)));
                 return false;
             }
             admitted++;

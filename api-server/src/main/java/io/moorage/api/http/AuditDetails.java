@@ -1,5 +1,7 @@
 package io.moorage.api.http;
 
+import io.moorage.api.errors.HttpError;
+import io.moorage.api.errors.RequestOutcome;
 import io.moorage.api.security.SignIn;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -14,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class AuditDetails {
-    /** A key of a request for many. An empty operation and the status 0 stand for those of the request. */
-    record Key(String volume, String key, String version, String operation, int status) {}
+    /** A key of a request for many. An empty operation and a null outcome stand for those of the request. */
+    record Key(String volume, String key, String version, String operation, @Nullable RequestOutcome outcome) {}
 
     final List<Key> keys = new ArrayList<>();
     final List<String> options = new ArrayList<>();
@@ -27,16 +29,15 @@ public final class AuditDetails {
     /** Whether a success leaves a line. */
     boolean isChange;
 
-    /** 0: that of the response. */
-    int status;
+    /** Whether a step has changed something, which stays even if the request fails. */
+    boolean hasEffect;
 
-    /** What has ended the request; null if its handler has answered. */
-    @Nullable
-    Throwable failure;
+    /** Null if the status of the response describes the outcome. */
+    private @Nullable RequestOutcome outcome;
 
-    /** Why the sender is refused, if neither the failure nor a decision says so; null otherwise. */
+    /** Of the error that has ended the request. It may name the sender. */
     @Nullable
-    String refusal;
+    Throwable cause;
 
     SignIn signer = SignIn.NONE;
 
@@ -80,22 +81,32 @@ public final class AuditDetails {
         isChange = true;
     }
 
-    /** Reports the error that a handler answers by itself, instead of throwing it. */
-    public void setFailure(Throwable error) {
-        failure = error;
+    /** Reports the error that has ended the request. The pipeline does this for each error that a handler throws. */
+    public void setFailure(HttpError error) {
+        cause = error.getCause();
+        isIncomplete |= error.outcome().kind() == RequestOutcome.Kind.PARTLY;
+        setOutcome(error.outcome());
     }
 
-    /** Reports a refusal that the response hides, such as by a redirect or by 404. The first reason counts. */
-    public void setRefused(String reason) {
-        if (refusal == null) {
-            refusal = reason;
+    /** States an outcome that the response hides, such as by a redirect or by the status 200. The first one counts. */
+    public void setOutcome(RequestOutcome stated) {
+        if (outcome == null) {
+            outcome = stated;
         }
     }
 
-    /** Like {@link #setRefused(String)}, for a genuine credential that gives no access, so that the request has no principal. */
-    public void setRefused(SignIn owner, String reason) {
-        setSigner(owner);
-        setRefused(reason);
+    /** Returns the outcome of the request, given the status that its response has in the logs. */
+    RequestOutcome outcome(int status) {
+        // A change whose answer was cut short took effect before the error.
+        if (outcome == null || (isIncomplete && status < 400)) {
+            return RequestOutcome.of(status);
+        }
+        return status < 400 ? outcome : new RequestOutcome(outcome.kind(), status, outcome.rule());
+    }
+
+    /** Reports that a step has changed something on the side, so that a later failure leaves the request partly done. */
+    public void setSideEffect() {
+        hasEffect = true;
     }
 
     /** Names the owner of a genuine credential, for the case that the request ends before it has a principal. */
@@ -174,24 +185,14 @@ public final class AuditDetails {
 
     /** Gives a key its own line, for a request that may do different things to its keys. */
     public void addKey(String ofVolume, String ofKey, String operationOfKey) {
-        keys.add(new Key(ofVolume, ofKey, "", operationOfKey, 0));
-    }
-
-    /** Reports that a comparison failed and nothing was written, although the response has the status 200. */
-    public void setConditionFailed() {
-        status = 412;
+        keys.add(new Key(ofVolume, ofKey, "", operationOfKey, null));
     }
 
     /** Reports that an action of the console has left some or all of its work undone, although the response has the status 200. */
     public void setUndone() {
-        status = 409;
+        setOutcome(RequestOutcome.of(409));
         if (calls != null) {
             calls.keepRefusals();
         }
-    }
-
-    /** Reports that the request failed after it had done a part of its work, or had sent a part of its answer. */
-    public void setIncomplete() {
-        isIncomplete = true;
     }
 }

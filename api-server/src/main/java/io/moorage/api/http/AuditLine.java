@@ -53,7 +53,7 @@ record AuditLine(String action, String operation, String path, String resource, 
         json.textIfPresent("source", names.shown(details.source));
         json.textIfPresent("target", names.shown(details.target));
         if (!outcome.hasNoEffect()) {
-            addEffects(json, details);
+            addEffects(json, details, names);
         }
         if (details.isIncomplete) {
             json.name("incomplete").append(true);
@@ -63,15 +63,15 @@ record AuditLine(String action, String operation, String path, String resource, 
         if (omittedKeys > 0) {
             json.name("omittedKeys").append(omittedKeys);
         }
-        json.text("outcome", outcome.kind().word);
+        json.text("outcome", outcome.kind().word());
         return json.name("status").append(status()).append('}').toString();
     }
 
-    private static void addEffects(Fields json, AuditDetails details) {
+    private static void addEffects(Fields json, AuditDetails details, AuditedNames names) {
         if (details.after != null && details.isChange) {
             json.tree(
                     "changes",
-                    AuditedChanges.between(details.before, details.after, details.isAfterPartial)
+                    AuditedChanges.between(details.before, details.after, details.isAfterPartial, names.isEncrypted())
                             .toString());
         }
         json.textIfPresent("issued", details.issued);

@@ -13,6 +13,7 @@ import ch.qos.logback.core.rolling.RolloverFailure;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.util.FileSize;
 import io.moorage.api.config.ApiConfig;
+import io.moorage.api.errors.RequestOutcome;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Decision;
 import java.io.IOException;
@@ -97,14 +98,13 @@ public final class AuditLog {
     /** Records a request that has its response. */
     void record(HttpExchange exchange) {
         AuditDetails details = exchange.audit();
-        int status = details.status == 0 ? exchange.outcome() : details.status;
         HttpExchange root = InternalRequest.rootOf(exchange);
         if (root != exchange && root.audit().calls == null) {
             root.audit().calls = new ConsoleCalls();
         }
         boolean isWanted = reads || details.isChange;
         boolean hasParts = !details.keys.isEmpty() || details.calls != null;
-        AuditOutcome outcome = AuditOutcome.of(exchange, status);
+        AuditOutcome outcome = AuditOutcome.of(exchange, names.decision(exchange.authorizer()));
         if (!(isWanted || hasParts || outcome.isRefusal()) || !log.isInfoEnabled()) {
             return;
         }
@@ -114,7 +114,7 @@ public final class AuditLog {
                 names.path(exchange),
                 names.resource(exchange),
                 "",
-                shown(outcome, exchange.authorizer()));
+                outcome);
         if (root != exchange && !isCallWritten(exchange, own, root.audit().calls)) {
             return;
         }
@@ -156,14 +156,14 @@ public final class AuditLog {
         }
         for (BatchedRequest file : exchange.batched()) {
             Authorizer authorizer = file.authorizer();
-            AuditOutcome outcome = outcomeOfKey(file.status(), exchange, own, authorizer.lastDecision());
+            AuditOutcome outcome = outcomeOfKey(file.outcome(), exchange, own, names.decision(authorizer));
             lines.add(new AuditLine(
                     file.method() + " " + BatchedRequest.ROUTE,
                     "",
                     names.path(file),
                     names.shown(authorizer.lastScope()),
                     "",
-                    shown(outcome, authorizer)));
+                    outcome));
         }
         Authorizer authorizer = exchange.authorizer();
         for (AuditDetails.Key key : details.keys) {
@@ -171,7 +171,7 @@ public final class AuditLog {
             // The request remembers its first denial, which says nothing about its other keys.
             boolean isOwnRule = authorizer.lastDecision().allowed() || scope.equals(authorizer.lastScope());
             AuditOutcome outcome =
-                    outcomeOfKey(key.status(), exchange, own, isOwnRule ? authorizer.lastDecision() : null);
+                    outcomeOfKey(key.outcome(), exchange, own, isOwnRule ? names.decision(authorizer) : null);
             String operation = key.operation().isEmpty() ? own.operation() : key.operation();
             lines.add(new AuditLine(
                     own.action(),
@@ -179,29 +179,16 @@ public final class AuditLog {
                     own.path(),
                     names.shown(scope),
                     key.version(),
-                    shown(outcome, authorizer)));
+                    outcome));
         }
         return lines;
     }
 
-    /** A key without a status shares the fate of its request. */
-    private static AuditOutcome outcomeOfKey(int status, HttpExchange exchange, AuditLine own, Decision decision) {
-        return status == 0 && own.status() >= 400
+    /** A key that has stated no outcome shares that of its request. */
+    private static AuditOutcome outcomeOfKey(RequestOutcome stated, HttpExchange exchange, AuditLine own, Decision decision) {
+        return stated == null && own.status() >= 400
                 ? own.outcome()
-                : AuditOutcome.ofKey(status == 0 ? own.status() : status, exchange.audit().isChange, decision);
-    }
-
-    /** The rule of a denial quotes its scope, which may have a key of an encrypted volume. */
-    private AuditOutcome shown(AuditOutcome outcome, Authorizer authorizer) {
-        if (authorizer.lastDecision().allowed()) {
-            return outcome;
-        }
-        String scope = authorizer.lastScope();
-        return new AuditOutcome(
-                outcome.kind(),
-                outcome.status(),
-                outcome.isAllowed(),
-                outcome.rule().replace(scope, names.shown(scope)));
+                : AuditOutcome.ofKey(stated == null ? RequestOutcome.of(own.status()) : stated, exchange.audit().isChange, decision);
     }
 
     private void writeOrOmit(HttpExchange exchange, HttpExchange root, AuditLine line) {

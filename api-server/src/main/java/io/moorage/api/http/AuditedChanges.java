@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import com.google.common.collect.Sets;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -57,8 +58,10 @@ final class AuditedChanges {
     private final ObjectNode changes = HttpExchange.JSON.createObjectNode();
     private final boolean knowsFormer;
     private final boolean isPartial;
+    private final Predicate<String> isEncrypted;
 
-    private AuditedChanges(boolean knowsFormer, boolean isPartial) {
+    private AuditedChanges(boolean knowsFormer, boolean isPartial, Predicate<String> isEncrypted) {
+        this.isEncrypted = isEncrypted;
         this.knowsFormer = knowsFormer;
         this.isPartial = isPartial;
     }
@@ -67,9 +70,10 @@ final class AuditedChanges {
      * Compares two records or JSON objects.
      *
      * @param isPartial whether a field that {@code after} lacks has kept its value
+     * @param isEncrypted tests the volume of a grant
      */
-    static ObjectNode between(@Nullable Object before, Object after, boolean isPartial) {
-        AuditedChanges result = new AuditedChanges(before != null, isPartial);
+    static ObjectNode between(@Nullable Object before, Object after, boolean isPartial, Predicate<String> isEncrypted) {
+        AuditedChanges result = new AuditedChanges(before != null, isPartial, isEncrypted);
         result.compareFields("", tree(before), tree(after));
         return result.changes;
     }
@@ -136,7 +140,20 @@ final class AuditedChanges {
         return before.equals(after);
     }
 
-    private static JsonNode shown(String path, JsonNode value) {
+    private JsonNode withoutEncryptedPrefixes(JsonNode grants) {
+        JsonNode copy = grants.deepCopy();
+        for (JsonNode grant : copy) {
+            if (grant instanceof ObjectNode fields
+                    && !grant.path("prefix").asText("").isEmpty()
+                    && isEncrypted.test(grant.path("volume").asText())) {
+                fields.put("prefix", "...");
+            }
+        }
+        return copy;
+    }
+
+    private JsonNode shown(String path, JsonNode actual) {
+        JsonNode value = path.equals("grants") ? withoutEncryptedPrefixes(actual) : actual;
         if (value.isNull() || value.isNumber() || value.isBoolean() || (value.isContainerNode() && value.isEmpty())) {
             return value;
         }

@@ -2,6 +2,8 @@ package io.moorage.api.http;
 
 import com.google.common.base.CharMatcher;
 import io.javalin.http.Context;
+import io.moorage.api.security.Authorizer;
+import io.moorage.api.security.Authorizer.Decision;
 import io.moorage.protocol.PercentCoding;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -94,8 +96,21 @@ record AuditedNames(Predicate<String> isEncrypted) {
 
     /** Returns VOLUME:KEY without the key of an encrypted volume. */
     String shown(String scope) {
+        return isOfEncrypted(scope) ? scope.substring(0, scope.indexOf(':')) + ":..." : scope;
+    }
+
+    /** Returns the last decision of a request or file, with a rule that quotes no key of an encrypted volume. */
+    Decision decision(Authorizer authorizer) {
+        Decision decision = authorizer.lastDecision();
+        String scope = authorizer.lastScope();
+        return decision.rule().equals(decision.ruleWithoutKeys()) || !isOfEncrypted(scope)
+                ? decision
+                : new Decision(decision.allowed(), decision.ruleWithoutKeys());
+    }
+
+    private boolean isOfEncrypted(String scope) {
         int colon = scope.indexOf(':');
-        return colon > 0 && isEncrypted.test(scope.substring(0, colon)) ? scope.substring(0, colon) + ":..." : scope;
+        return colon > 0 && isEncrypted.test(scope.substring(0, colon));
     }
 
     String path(BatchedRequest file) {

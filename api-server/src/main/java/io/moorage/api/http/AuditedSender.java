@@ -32,11 +32,11 @@ record AuditedSender(String user, String person, String issuer, String claimedPe
                     "",
                     principal.credential());
         }
-        Throwable failure = exchange.audit().failure;
-        Throwable cause = failure == null ? null : failure.getCause();
+        Throwable cause = exchange.audit().cause;
         if (cause instanceof KeyRefusal key) {
             String id = key.accessKeyId();
-            String owner = ownerOf(id, ownerOfKey);
+            SignIn session = key.session();
+            String owner = session.usedToken() ? session.name() : ownerOf(session.name().isEmpty() ? id : session.name(), ownerOfKey);
             String credential =
                     owner.isEmpty() && !GENERATED_ID.matcher(id).matches() ? "unknown access key" : "access key " + id;
             return new AuditedSender("", key.isProven() ? owner : "", "", key.isProven() ? "" : owner, credential);

@@ -1,7 +1,9 @@
 package io.moorage.api.http;
 
+import io.moorage.api.errors.RequestOutcome;
 import io.moorage.api.security.Authorizer;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** The GET or PUT of one file within a request for many. It has its own decision, and its own line in the audit log. Not thread-safe. */
 @NullMarked
@@ -13,7 +15,7 @@ public final class BatchedRequest {
     private final String volume;
     private final String key;
     /** 0 until the file has a result. */
-    private int status;
+    private @Nullable RequestOutcome outcome;
 
     public BatchedRequest(HttpExchange outer, String method, String volume, String key) {
         this.authorizer = outer.authorizer().withoutDecisions();
@@ -43,11 +45,13 @@ public final class BatchedRequest {
         return volume;
     }
 
-    public void setStatus(int value) {
-        status = value;
+    public void setOutcome(RequestOutcome stated) {
+        outcome = stated;
     }
 
-    int status() {
-        return status;
+    /** Null if the file shares the outcome of its request. */
+    @Nullable
+    RequestOutcome outcome() {
+        return outcome;
     }
 }

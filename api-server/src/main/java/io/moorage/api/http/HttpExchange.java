@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.javalin.http.Context;
 import io.javalin.http.servlet.JavalinServletContextKt;
 import io.moorage.api.errors.Problem;
+import io.moorage.api.errors.RequestOutcome;
 import io.moorage.api.limits.RequestAllowance;
 import io.moorage.api.limits.TrafficMeter;
 import io.moorage.api.security.Authorizer;
@@ -204,17 +205,17 @@ public final class HttpExchange {
 
     /** Gives a key that the request changes a line in the audit log, in place of the request's own. */
     public void auditKey(String volume, String key) {
-        auditKey(volume, key, 0);
+        auditKey(volume, key, "", null);
     }
 
-    /** Like {@link #auditKey(String, String)}, for a key with an outcome of its own. @param status 0: that of the request */
-    public void auditKey(String volume, String key, int status) {
-        auditVersion(volume, key, "", status);
-    }
-
-    /** Like {@link #auditKey(String, String, int)}, for a request that names a version of the key. */
-    public void auditVersion(String volume, String key, String version, int status) {
-        audit.keys.add(new AuditDetails.Key(volume, key, version, "", status));
+    /**
+     * Like {@link #auditKey(String, String)}, for a key with a version or an outcome of its own.
+     *
+     * @param version "" if the request names none
+     * @param outcome null: that of the request
+     */
+    public void auditKey(String volume, String key, String version, RequestOutcome outcome) {
+        audit.keys.add(new AuditDetails.Key(volume, key, version, "", outcome));
     }
 
     public AuditDetails audit() {
@@ -223,7 +224,7 @@ public final class HttpExchange {
 
     /** Records a failure after the response has begun. A change keeps its status, because it took effect before it was answered. */
     public void setCutShort(int status) {
-        audit.setIncomplete();
+        audit.isIncomplete = true;
         if (lateStatus == 0 && !audit.isChange) {
             lateStatus = status;
         }

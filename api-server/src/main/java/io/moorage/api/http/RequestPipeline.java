@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.errors.HttpError;
+import io.moorage.api.errors.RequestOutcome;
 import io.moorage.api.limits.LimitExceededException;
 import io.moorage.api.limits.RateLimiter;
 import io.moorage.api.limits.RequestAllowance;
@@ -183,21 +184,15 @@ public final class RequestPipeline {
     /** Makes a server record the requests that it refuses before it chooses a route. */
     public void watchRouting(JavalinConfig javalin) {
         RequestRouting.install(
-                javalin, (context, problem) -> answerUnrouted(context, problem, "the method is overridden"));
+                javalin, (context, problem) -> answerUnrouted(context, problem.refusedBy("the method is overridden")));
     }
 
-    /**
-     * Answers a request that reaches no handler. It has no metrics, because its sender chooses its method freely.
-     *
-     * @param refusal the reason for the audit log; null if the request has only failed
-     */
-    public void answerUnrouted(Context context, HttpError error, String refusal) {
+    /** Answers a request that reaches no handler. It has no metrics, because its sender chooses its method freely. */
+    public void answerUnrouted(Context context, HttpError error) {
         HttpExchange exchange = new HttpExchange(
                 context, frontEnd.assignRequestId(context), "Unknown", this, new RequestAllowance(limiter));
         context.attribute(HANDLED, true);
-        if (refusal != null) {
-            exchange.audit().setRefused(refusal);
-        }
+        exchange.audit().setFailure(error);
         error.write(context, exchange.requestId());
         audit.record(exchange);
     }
@@ -229,19 +224,16 @@ public final class RequestPipeline {
             exchange.paceResult();
         } catch (LimitExceededException e) {
             isLimited = true;
-            exchange.audit().setFailure(e);
             InternalRequest.markRateLimited(context);
             answer(
                     exchange,
-                    frontEnd.rateLimited(Reasons.of(e)).header("Retry-After", Long.toString(e.retryAfterSeconds())));
+                    frontEnd.rateLimited(Reasons.of(e)).refusedBy(Reasons.of(e)).header("Retry-After", Long.toString(e.retryAfterSeconds())));
         } catch (HttpError e) {
-            exchange.audit().setFailure(e);
             answer(exchange, e);
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_INTERNAL) {
                 LOG.error("request failed because of a bug", e);
             }
-            exchange.audit().setFailure(e);
             answer(exchange, clusterError(e));
         } catch (EofException e) {
             LOG.debug("client closed the connection: {}", e.toString());
@@ -278,7 +270,7 @@ public final class RequestPipeline {
             if (!hasLoggedWrongHost.getAndSet(true)) {
                 LOG.warn("refused a request: {}", message);
             }
-            throw frontEnd.wrongHost(message);
+            throw frontEnd.wrongHost(message).refusedBy("the Host is not a name of this server");
         }
     }
 
@@ -294,7 +286,7 @@ public final class RequestPipeline {
     }
 
     private HttpError overloaded() {
-        return frontEnd.error(FrontEnd.Failure.OVERLOADED).header("Retry-After", "1");
+        return frontEnd.error(FrontEnd.Failure.OVERLOADED).endsAs(RequestOutcome.Kind.FAILED).header("Retry-After", "1");
     }
 
     private HttpError otherError(HttpExchange exchange, Throwable failure) {
@@ -311,7 +303,6 @@ public final class RequestPipeline {
                     mayChange,
                     Duration.ofSeconds(1),
                     failure);
-            exchange.audit().setFailure(overload);
             return clusterError(overload);
         }
         if (failure instanceof UncheckedIOException unchecked) {
@@ -343,6 +334,7 @@ public final class RequestPipeline {
 
     private static void answer(HttpExchange exchange, HttpError error) {
         Context context = exchange.context();
+        exchange.audit().setFailure(error);
         if (context.res().isCommitted()) {
             LOG.warn(
                     "the answer to {} was cut short: {}",

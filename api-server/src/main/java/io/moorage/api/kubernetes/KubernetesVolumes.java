@@ -134,10 +134,17 @@ final class KubernetesVolumes implements VolumeSettings {
     @Override
     public boolean mayBeEncrypted(String name) {
         return !watch.volumesKnown()
-                || watch.volume(name)
-                        .filter(volume -> volume.unreadable().isPresent()
-                                || VolumeResources.encryption(volume).isPresent())
-                        .isPresent();
+                || matching(name)
+                        .anyMatch(volume -> volume.unreadable().isPresent()
+                                || VolumeResources.encryption(volume).isPresent());
+    }
+
+    private Stream<Volume> matching(String name) {
+        if (!name.endsWith("*")) {
+            return watch.volume(name).stream();
+        }
+        String start = name.substring(0, name.length() - 1);
+        return watch.volumes().stream().filter(volume -> volume.getMetadata().getName().startsWith(start));
     }
 
     @Override

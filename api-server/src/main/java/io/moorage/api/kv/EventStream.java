@@ -87,6 +87,7 @@ final class EventStream {
             return true;
         }
         Problem problem = Problem.of(e);
+        exchange.audit().setFailure(problem);
         exchange.setCutShort(problem.status());
         send("error", position, problem.body(context.req().getRequestURI(), ""));
         out.flush();

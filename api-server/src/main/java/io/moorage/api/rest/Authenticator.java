@@ -2,6 +2,7 @@ package io.moorage.api.rest;
 
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.s3.auth.S3Signatures;
 import io.moorage.api.s3.auth.SignatureV4Verifier;
 import io.moorage.api.s3.auth.SignatureV4Verifier.Authentication;
 import io.moorage.api.s3.http.RequestHead;
@@ -141,8 +142,7 @@ public final class Authenticator {
             return authentication.principal();
         } catch (S3Exception e) {
             Problem refusal = e.status() == 503 ? tooManyFailures() : unauthenticated(e.getMessage());
-            refusal.setCause(e.getCause());
-            throw refusal;
+            throw refusal.translates(S3Signatures.refused(e));
         }
     }
 
@@ -155,6 +155,6 @@ public final class Authenticator {
     }
 
     private static Problem unauthenticated(String detail) {
-        return new Problem(401, "unauthenticated", detail).header("WWW-Authenticate", CHALLENGE);
+        return Problem.unauthenticated(detail).header("WWW-Authenticate", CHALLENGE);
     }
 }

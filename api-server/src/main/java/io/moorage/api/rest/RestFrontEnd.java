@@ -1,5 +1,6 @@
 package io.moorage.api.rest;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.javalin.config.JavalinConfig;
 import io.javalin.http.Context;
 import io.javalin.http.HandlerType;
@@ -152,10 +153,8 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
             exchange.setRoutine();
         }
         if (!BrowserGuard.isSameOrigin(exchange.context().req())) {
-            exchange.audit().setRefused(BrowserGuard.OTHER_ORIGIN);
-            throw new Problem(
-                    403,
-                    "forbidden",
+            throw Problem.forbidden(
+                    BrowserGuard.OTHER_ORIGIN,
                     "a web page of another origin may not change anything here; use a client instead");
         }
         if (route.path().equals("/") && isStrangersBrowser(exchange) && hasConsole.getAsBoolean()) {
@@ -176,9 +175,24 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
         } else {
             exchange.setAuthorizer(authorizer);
         }
+        if (!route.permission().admits(principal) && route.method().equals(HandlerType.POST) && route.path().equals("/storage/users")) {
+            auditNameOfNewUser(exchange);
+        }
         route.permission().check(exchange.authorizer());
         check.check(exchange);
         route.handler().handle(exchange);
+    }
+
+    /** The name is in the body, and the handler of a refused request is never called. */
+    private static void auditNameOfNewUser(HttpExchange exchange) {
+        try {
+            String name = exchange.body(JsonNode.class).path("name").asText("");
+            if (!name.isEmpty()) {
+                exchange.audit().setUser(name);
+            }
+        } catch (IOException | Problem e) {
+            // The sender gets the refusal, whatever is wrong with the body.
+        }
     }
 
     private static boolean isStrangersBrowser(HttpExchange exchange) {
@@ -188,7 +202,7 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
 
     private static void unmatched(RequestPipeline pipeline, Context context, Problem problem) {
         if (!RequestPipeline.isHandled(context)) {
-            pipeline.answerUnrouted(context, problem, null);
+            pipeline.answerUnrouted(context, problem);
         }
     }
 

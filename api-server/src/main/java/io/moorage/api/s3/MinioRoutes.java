@@ -6,7 +6,6 @@ import io.moorage.api.cluster.HealthApi;
 import io.moorage.api.errors.HttpError;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.s3.http.RequestHead;
-import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Target;
 import io.moorage.protocol.Reasons;
@@ -107,8 +106,7 @@ final class MinioRoutes {
         } else {
             return;
         }
-        throw new S3Exception(
-                S3ErrorCode.ACCESS_DENIED, "Access Denied: this is the S3 port of Moorage; " + remedy + ".");
+        throw S3Exception.denied("this is the S3 port", "Access Denied: this is the S3 port of Moorage; " + remedy + ".");
     }
 
     static void probe(HttpExchange exchange, HealthApi health) throws IOException {

@@ -172,7 +172,7 @@ final class S3FrontEnd implements RequestPipeline.FrontEnd {
         try {
             return signatures.verify(head, address, http.client());
         } catch (S3Exception e) {
-            throw S3Signatures.audited(http, e);
+            throw S3Signatures.refused(e);
         }
     }
 

@@ -101,8 +101,21 @@ public final class Authorizer {
         }
     }
 
-    /** @param rule the rule that decided, for the audit log and for {@code moorage can} */
-    public record Decision(boolean allowed, String rule) {}
+    /**
+     * @param rule the rule that decided, for the audit log and for {@code moorage can}
+     * @param ruleWithoutKeys the same without keys and their prefixes, for the log of an encrypted volume
+     */
+    public record Decision(boolean allowed, String rule, String ruleWithoutKeys) {
+        /** For a rule that quotes no key. */
+        public Decision(boolean allowed, String rule) {
+            this(allowed, rule, rule);
+        }
+
+        private static Decision byGrant(AccessGrant grant, User user) {
+            AccessGrant hidden = grant.prefix().isEmpty() ? grant : new AccessGrant(grant.volume(), "...", grant.access());
+            return new Decision(true, "grant " + grant + " of " + user.name(), "grant " + hidden + " of " + user.name());
+        }
+    }
 
     /** Whom the access control lists of objects can admit. Only reading all objects would tell whether one does. */
     public enum ObjectAcls {
@@ -351,7 +364,8 @@ public final class Authorizer {
 
     /** Returns the decision if no rule applies. */
     static Decision withoutGrant(Permission permission, Scope scope) {
-        return new Decision(false, "no grant gives " + permission.access().title() + " for " + scope);
+        String lack = "no grant gives " + permission.access().title() + " for ";
+        return new Decision(false, lack + scope, lack + scope.volume() + ":...");
     }
 
     private Optional<Decision> byPolicies(Permission permission, Scope scope) {
@@ -437,7 +451,7 @@ public final class Authorizer {
                     ? grant.coversAll(scope.volume(), scope.key())
                     : grant.covers(scope.volume(), scope.key());
             if (covers && grant.access().compareTo(needed) >= 0 || owns(user, grant, scope.volume())) {
-                return Optional.of(new Decision(true, "grant " + grant + " of " + user.name()));
+                return Optional.of(Decision.byGrant(grant, user));
             }
         }
         return Optional.empty();
@@ -593,7 +607,7 @@ public final class Authorizer {
         for (User user : principal.users()) {
             for (AccessGrant grant : user.grants()) {
                 if (grant.letsOwn(volume) && !isTaken(volume)) {
-                    remember(new Decision(true, "grant " + grant + " of " + user.name()), all.toString());
+                    remember(Decision.byGrant(grant, user), all.toString());
                     return user.name();
                 }
             }

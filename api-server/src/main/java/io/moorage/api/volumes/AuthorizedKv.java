@@ -2,6 +2,7 @@ package io.moorage.api.volumes;
 
 import com.google.protobuf.ByteString;
 import io.moorage.api.errors.Problem;
+import io.moorage.api.errors.RequestOutcome;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
@@ -140,7 +141,7 @@ final class AuthorizedKv implements Kv {
         check(expected.getKey(), Permission.WRITE, true);
         Cas cas = kv.get().compareAndSwap(expected, value, options, call);
         if (!cas.swapped()) {
-            exchange.audit().setConditionFailed();
+            exchange.audit().setOutcome(RequestOutcome.of(412));
         }
         return cas;
     }
@@ -183,7 +184,7 @@ final class AuthorizedKv implements Kv {
         boolean hasSucceeded = result.getTransact().getSucceeded();
         int written = account((hasSucceeded ? transact.getSuccessList() : transact.getOtherwiseList()).stream());
         if (!hasSucceeded && written == 0) {
-            exchange.audit().setConditionFailed();
+            exchange.audit().setOutcome(RequestOutcome.of(412));
         }
         if (written == 0) {
             exchange.reserveAnswerToRead(result.getSerializedSize());
@@ -219,20 +220,19 @@ final class AuthorizedKv implements Kv {
         if (!authorizer.allows(permission, Scope.below(volume, ""))) {
             kv.get()
                     .lease(lease, CallOptions.DEFAULT)
-                    .ifPresent(view -> checkKeysOf(
-                            view,
-                            key -> authorizer
-                                    .decide(permission, Scope.key(volume, key))
-                                    .allowed()));
+                    .ifPresent(view -> {
+                        checkKeysOf(view, key -> authorizer.allows(permission, Scope.key(volume, key)));
+                        // Gives the audit log the rule that has allowed the request.
+                        view.keys().stream().findFirst().ifPresent(key -> authorizer.check(permission, Scope.key(volume, key)));
+                    });
         }
     }
 
-    /** The refusal names no key, because the sender has named only the lease. */
+    /** Neither the refusal nor its audit line names a key, because the sender has named only the lease. */
     private void checkKeysOf(LeaseView lease, Predicate<String> isAllowed) {
         if (!lease.keys().stream().allMatch(isAllowed)) {
-            throw new Problem(
-                    403,
-                    "forbidden",
+            throw Problem.forbidden(
+                    "no right for a key of the lease",
                     "user '" + authorizer.principal().name()
                             + "' lacks the right for a key of this lease: use a lease of your own, or ask an administrator for a grant");
         }

@@ -7,6 +7,7 @@ import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer;
 import io.moorage.client.FileOperations;
+import io.moorage.client.MoorageException;
 import io.moorage.client.UnreadableSearch;
 import io.moorage.client.VolumeHistory;
 import io.moorage.client.VolumeRef;
@@ -137,9 +138,16 @@ public record AuthorizedVolumes(VolumeAccess volumes) {
             exchange.audit().setAddress(volume, "");
             exchange.audit().addOption("createVolume");
             exchange.authorizer().checkWritesAnywhere(volume);
-            volumes.plane()
+            try {
+                volumes.plane()
                     .createVolume(
                             new VolumeRequest(volume, 0, 0, 0, Consistency.CONSISTENCY_UNSPECIFIED, Map.of(), ""));
+            } catch (MoorageException e) {
+                // /is_leader answers this failure with the status 200.
+                exchange.audit().setFailure(Problem.of(e));
+                throw e;
+            }
+            exchange.audit().setSideEffect();
         }
         return findVisible(exchange, volume);
     }

@@ -69,9 +69,8 @@ public final class VisibleListing {
         }
         if (hasMore && shown.isEmpty() && hasOmitted) {
             // The only possible continuation would be a denied name.
-            throw new Problem(
-                    403,
-                    "forbidden",
+            throw Problem.forbidden(
+                    "policy of volume " + volume,
                     "the policy of volume " + volume + " denies the next several thousand names in '" + prefix
                             + "'; list a longer prefix");
         }

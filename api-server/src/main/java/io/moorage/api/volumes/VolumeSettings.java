@@ -52,7 +52,11 @@ public interface VolumeSettings {
                 .isPresent();
     }
 
-    /** Whether a volume is encrypted at rest, or the volumes are not known yet. Neither blocks nor throws. */
+    /**
+     * Whether a volume is encrypted at rest, or the volumes are not known yet. Neither blocks nor throws.
+     *
+     * @param name as in a grant, a final * stands for any volume whose name begins that way
+     */
     boolean mayBeEncrypted(String name);
 
     /** Whether the storage nodes keep entries of a deleted volume of this name, which a new one would adopt. */

@@ -17,7 +17,7 @@ class AuditedChangesTest {
         List<String> after = new ArrayList<>(before);
         after.set(199, "*:Admin");
 
-        assertThat(AuditedChanges.between(Map.of("grants", before), Map.of("grants", after), false)
+        assertThat(AuditedChanges.between(Map.of("grants", before), Map.of("grants", after), false, volume -> false)
                         .toString())
                 .isEqualTo("{\"grants\":{\"removed\":[\"volume-199:ReadOnly\"],\"added\":[\"*:Admin\"]}}");
     }

@@ -98,9 +98,8 @@ public final class SharedLinks {
         if (link.isEmpty()
                 || !logins.actAs(visit, link.get().author(), Principal.SHARED_LINK)
                 || !isStillShared(visit, link.get())) {
-            throw new Problem(
-                    403,
-                    "forbidden",
+            throw Problem.forbidden(
+                    "the link is not valid, or its file has changed",
                     "this link has expired, or the file has changed or is no longer shared; ask its sender for a new one");
         }
         visit.exchange().context().header("Cross-Origin-Resource-Policy", "cross-origin");

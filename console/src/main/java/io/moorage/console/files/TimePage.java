@@ -58,9 +58,7 @@ public record TimePage(
         }
         FileAddress address = readable(visit, FileAddress.of(visit));
         VolumeInfo volume = VolumeFacts.find(visit, address.volume())
-                .orElseThrow(() -> new Problem(
-                        403,
-                        "forbidden",
+                .orElseThrow(() -> Problem.forbidden("no grant shows the volume",
                         "earlier states need a grant for the volume '" + address.volume()
                                 + "'; ask an administrator for one"));
         List<SnapshotInfo> snapshots =

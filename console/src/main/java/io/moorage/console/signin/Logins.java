@@ -3,6 +3,7 @@ package io.moorage.console.signin;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.moorage.api.console.ConsoleHost;
 import io.moorage.api.errors.Problem;
+import io.moorage.api.errors.RequestOutcome;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.s3.auth.PolicyRequest;
 import io.moorage.api.security.Authorizer;
@@ -61,12 +62,10 @@ public final class Logins {
     public boolean resume(Visit visit) {
         Optional<Login> login = login(visit);
         if (login.isEmpty()) {
-            visit.exchange().audit().setRefused("the login is missing or has expired");
-            return false;
+            return refuse(visit, SignIn.NONE, "the login is missing or has expired");
         }
         if (signOuts.contains(login.get())) {
-            visit.exchange().audit().setRefused(login.get().origin(), "the login was signed out");
-            return false;
+            return refuse(visit, login.get().origin(), "the login was signed out");
         }
         if (!actAs(visit, login.get().origin(), Principal.CONSOLE)) {
             return false;
@@ -97,9 +96,15 @@ public final class Logins {
                     user, () -> PolicyRequest.conditions(exchange, user, Optional.empty()), host.policies()));
             return true;
         } catch (InvalidTokenException e) {
-            exchange.audit().setRefused(origin, Reasons.of(e));
-            return false;
+            return refuse(visit, origin, Reasons.of(e));
         }
+    }
+
+    /** States a refusal, which the caller may answer with a redirect. Returns false. */
+    private static boolean refuse(Visit visit, SignIn owner, String rule) {
+        visit.exchange().audit().setSigner(owner);
+        visit.exchange().audit().setOutcome(RequestOutcome.refused(401, rule));
+        return false;
     }
 
     /** Sets the cookie of a new login, with the first of the issuer's URLs for signing out that fits. */
@@ -130,7 +135,7 @@ public final class Logins {
      */
     Login end(Visit visit) {
         Login login =
-                login(visit).orElseThrow(() -> new Problem(401, "unauthenticated", "the login has ended already"));
+                login(visit).orElseThrow(() -> Problem.unauthenticated("the login has ended already"));
         setCookie(visit, "login", "", Duration.ZERO);
         try {
             signOuts.add(login);

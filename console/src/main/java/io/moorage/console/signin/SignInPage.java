@@ -141,7 +141,7 @@ public final class SignInPage {
             Logins.setCookie(visit, "attempt", "", Duration.ZERO);
             if (visit.fields().has("error")) {
                 throw refused("the issuer refused the sign-in: " + visit.param("error") + " "
-                        + visit.param("error_description"));
+                        + visit.param("error_description")).refusedBy("the issuer refused the sign-in");
             }
             begin(visit, flow.complete(pending.attempt(), visit.required("code")));
             visit.redirect(pending.next());
@@ -166,6 +166,6 @@ public final class SignInPage {
     }
 
     private static Problem refused(String detail) {
-        return new Problem(401, "unauthenticated", detail);
+        return Problem.unauthenticated(detail);
     }
 }

@@ -355,6 +355,22 @@ class AuditedOperationsTest {
         return SecretsScene.signed(signer, "s3", isCopy ? "PUT" : words[0], target, words[4].strip(), headers);
     }
 
+    @Test
+    void aSessionWithAWrongSecretOnlyClaimsItsPerson() throws Exception {
+        for (Caller caller : CALLERS.subList(0, CALLERS.size() - 1)) {
+            AwsCredentials guess = AwsSessionCredentials.create(
+                    caller.session().accessKeyId(), "wrong", ((AwsSessionCredentials) caller.session()).sessionToken());
+            Map<String, String> targets = Map.of("s3", "audit-s3/key", "sts", "?Action=GetCallerIdentity");
+            for (Map.Entry<String, String> target : targets.entrySet()) {
+                Call call = call(
+                        target.getKey() + " with the session of " + caller.person(),
+                        () -> SecretsScene.signed(guess, target.getKey(), "GET", target.getValue(), ""));
+                oracle.expectRefusal(call, "", "");
+                oracle.expect(call, call.field("claimedPerson").equals(caller.person()), "the claimed person");
+            }
+        }
+    }
+
     /** The table of S3 gives no request line for this operation, because its credentials are in the body. */
     @Test
     void formUploads() throws Exception {

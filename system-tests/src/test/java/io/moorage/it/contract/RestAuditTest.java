@@ -97,6 +97,11 @@ class RestAuditTest {
             cluster.createBucket("v");
             cluster.createBucket("doomed");
             assertStatus(admin.send("PUT", "/storage/volumes/v/files/d/a", "first"), 201);
+            Call failed = oracle.call(
+                    "a malformed read, which creates the default volume",
+                    () -> admin.send("GET", "/get_commits_since?since_index=x", null).statusCode());
+            oracle.expect(failed, failed.field("outcome").equals("partly"), "the outcome partly");
+            assertStatus(admin.send("DELETE", "/storage/volumes/kv?force=true", null), 204);
             Call first = oracle.call(
                     "the first read of the default volume",
                     () -> admin.send("GET", "/get_commits_since", null).statusCode());
@@ -194,7 +199,11 @@ class RestAuditTest {
                     // The read lacks a parameter.
                     oracle.expectNoLine(call);
                 } else {
-                    oracle.expectRefusal(call, caller.getValue(), nameIn(target));
+                    // The body of a sender without valid credentials is not read.
+                    boolean createsUser = body != null
+                            && target.equals("/storage/users")
+                            && caller.getValue().equals("nobody");
+                    oracle.expectRefusal(call, caller.getValue(), createsUser ? "StorageUser/ann" : nameIn(target));
                 }
             }
         }

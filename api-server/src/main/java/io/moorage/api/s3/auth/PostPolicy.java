@@ -185,6 +185,6 @@ public record PostPolicy(Instant expiration, List<FieldCondition> conditions, lo
     }
 
     private static S3Exception denied(String why) {
-        return new S3Exception(S3ErrorCode.ACCESS_DENIED, "Invalid according to Policy: " + why);
+        return S3Exception.denied("the policy of the form", "Invalid according to Policy: " + why);
     }
 }

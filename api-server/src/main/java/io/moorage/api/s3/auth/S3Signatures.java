@@ -2,7 +2,6 @@ package io.moorage.api.s3.auth;
 
 import com.google.common.collect.FluentIterable;
 import io.moorage.api.http.ClientConnection;
-import io.moorage.api.http.HttpExchange;
 import io.moorage.api.s3.auth.SignatureV4Verifier.Authentication;
 import io.moorage.api.s3.auth.SignatureV4Verifier.Signer;
 import io.moorage.api.s3.http.RequestHead;
@@ -51,19 +50,17 @@ public final class S3Signatures {
         SignatureV2 claim = isInHeader ? SignatureV2.fromHeader(authorization, signed) : SignatureV2.fromQuery(signed);
         return version4.guarded(client, claim.accessKeyId(), () -> {
             Signer signer =
-                    version4.signer(claim.accessKeyId(), signed.headers().first(SignatureV4Verifier.SECURITY_TOKEN));
-            claim.verify(signer.key().secret(), signed, pathsOfVersion2(head, address));
+                    version4.signer(claim.accessKeyId(), signed.headers().first(SignatureV4Verifier.SECURITY_TOKEN),
+                    secret -> claim.verify(secret, signed, pathsOfVersion2(head, address)));
             return new Authentication(signer.principal(), SignatureV4Verifier.payloadWithoutSignedChunks(head));
         });
     }
 
-    /** Makes the audit log count a failed verification as a refusal, also if it has not got as far as an access key. */
-    public static S3Exception audited(HttpExchange http, S3Exception failure) {
+    /** Makes a failed verification a refusal, also if it has not got as far as an access key. */
+    public static S3Exception refused(S3Exception failure) {
         if (failure.getCause() == null) {
             // The message may quote the credentials.
-            http.audit()
-                    .setRefused("the signature is missing or malformed: "
-                            + failure.code().code());
+            failure.refusedBy("the signature is missing or malformed: " + failure.code().code());
         }
         return failure;
     }
@@ -104,10 +101,11 @@ public final class S3Signatures {
         String policy = SignatureV4Verifier.requiredField(fields, "policy");
         String signature = SignatureV4Verifier.requiredField(fields, "signature");
         return version4.guarded(client, id, () -> {
-            Signer signer = version4.signer(id, Optional.ofNullable(fields.get(SignatureV4Verifier.SECURITY_TOKEN)));
-            if (!SignatureV4.matches(SignatureV2.sign(signer.key().secret(), policy), signature)) {
+            Signer signer = version4.signer(id, Optional.ofNullable(fields.get(SignatureV4Verifier.SECURITY_TOKEN)), secret -> {
+            if (!SignatureV4.matches(SignatureV2.sign(secret, policy), signature)) {
                 throw SignatureV4Verifier.mismatch(id, policy, signature);
             }
+            });
             return signer.principal();
         });
     }

@@ -29,6 +29,8 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -72,21 +74,7 @@ public final class SignatureV4Verifier {
 
     /** @param sessionPolicy as JSON; "" if there is none */
     record Signer(AccessKey key, Principal user, String sessionPolicy) {
-        /**
-         * To be called once the signature is verified. A suspended user is refused only now, so that the audit log knows who has signed.
-         *
-         * @throws S3Exception InvalidAccessKeyId
-         */
-        AccessKey activeKey() {
-            if (key.user().suspended()) {
-                throw KeyRefusal.suspended(key.id(), unknownKey(key.id()));
-            }
-            return key;
-        }
-
-        /** Like {@link #activeKey}. */
         Principal principal() {
-            activeKey();
             return sessionPolicy.isEmpty() ? user : user.restrictedBy(SessionPolicy.of(sessionPolicy));
         }
     }
@@ -142,17 +130,12 @@ public final class SignatureV4Verifier {
         return guarded(client, claim.credential().accessKeyId(), missingHeaders(head, claim), () -> {
             checkSkew(head, claim.signedAt(), claim.timestamp());
             checkSignedHeaders(head, claim);
-            Signer signer =
-                    signer(claim.credential().accessKeyId(), head.headers().first(SECURITY_TOKEN));
-            byte[] signingKey = SignatureV4.signingKey(
-                    signer.key().secret(), claim.credential().scope());
-            verifySignature(
+            return signer(claim.credential().accessKeyId(), head.headers().first(SECURITY_TOKEN), secret -> verifySignature(
                     head,
                     paths,
                     claim,
-                    signingKey,
-                    List.of(HexFormat.of().formatHex(Hashes.newSha256().digest(body))));
-            return signer.activeKey();
+                    SignatureV4.signingKey(secret, claim.credential().scope()),
+                    List.of(HexFormat.of().formatHex(Hashes.newSha256().digest(body))))).key();
         });
     }
 
@@ -313,14 +296,15 @@ public final class SignatureV4Verifier {
             String contentSha256,
             Collection<String> signedPayloads) {
         checkSignedHeaders(head, claim);
+        AtomicReference<byte[]> signingKey = new AtomicReference<>();
         Signer signer = signer(
                 claim.credential().accessKeyId(),
                 claim.isPresigned()
                         ? head.query().first(SECURITY_TOKEN_PARAMETER)
-                        : head.headers().first(SECURITY_TOKEN));
-        byte[] signingKey = verifiedKey(head, paths, claim, signer.key().secret(), signedPayloads);
+                        : head.headers().first(SECURITY_TOKEN),
+                secret -> signingKey.set(verifiedKey(head, paths, claim, secret, signedPayloads)));
         ChunkSignatures chunks = new ChunkSignatures(
-                signingKey, claim.timestamp(), claim.credential().scope(), claim.signature());
+                signingKey.get(), claim.timestamp(), claim.credential().scope(), claim.signature());
         return new Authentication(signer.principal(), Payload.of(kind, contentSha256, Optional.of(chunks)));
     }
 
@@ -364,22 +348,35 @@ public final class SignatureV4Verifier {
     }
 
     /**
+     * Returns who has signed a request.
+     *
      * @param sessionToken of temporary credentials
+     * @param checkSignature takes the secret, and throws unless the request is signed with it
      * @throws S3Exception InvalidAccessKeyId, InvalidToken, ExpiredToken
      */
-    Signer signer(String accessKeyId, Optional<String> sessionToken) {
+    Signer signer(String accessKeyId, Optional<String> sessionToken, Consumer<String> checkSignature) {
         if (sessionToken.isPresent()) {
             try {
-                SessionTokens.Session session = sessions.verify(accessKeyId, sessionToken.get());
+                SessionTokens.Session session = sessions.verify(accessKeyId, sessionToken.get(), (secret, signIn) -> {
+                    try {
+                        checkSignature.accept(secret);
+                    } catch (S3Exception e) {
+                        throw KeyRefusal.unproven(accessKeyId, signIn, e);
+                    }
+                });
                 return new Signer(session.key(), session.principal(), session.policy());
             } catch (InvalidTokenException e) {
                 throw e.answeredBy(new S3Exception(
                         e.isExpired() ? S3ErrorCode.EXPIRED_TOKEN : S3ErrorCode.INVALID_TOKEN, e.getMessage()));
             }
         }
-        return keys.apply(accessKeyId)
-                .map(key -> new Signer(key, Principal.ofKey(key.user(), key.id()), ""))
-                .orElseThrow(() -> unknownKey(accessKeyId));
+        AccessKey key = keys.apply(accessKeyId).orElseThrow(() -> unknownKey(accessKeyId));
+        checkSignature.accept(key.secret());
+        // A suspended user is refused only now, so that the audit log knows who has signed.
+        if (key.user().suspended()) {
+            throw KeyRefusal.suspended(key.id(), unknownKey(key.id()));
+        }
+        return new Signer(key, Principal.ofKey(key.user(), key.id()), "");
     }
 
     static S3Exception mismatch(String accessKeyId, String stringToSign, String provided) {
@@ -483,15 +480,14 @@ public final class SignatureV4Verifier {
                         "X-Amz-Credential",
                         credentialField));
         checkFormDate(requiredField(fields, "x-amz-date"), credential);
-        return guarded(client, credential.accessKeyId(), () -> {
-            Signer signer = signer(credential.accessKeyId(), Optional.ofNullable(fields.get(SECURITY_TOKEN)));
-            String expected =
-                    SignatureV4.sign(SignatureV4.signingKey(signer.key().secret(), credential.scope()), policy);
+        Consumer<String> checkSignature = secret -> {
+            String expected = SignatureV4.sign(SignatureV4.signingKey(secret, credential.scope()), policy);
             if (!SignatureV4.matches(expected, signature)) {
                 throw mismatch(credential.accessKeyId(), policy, signature);
             }
-            return signer.principal();
-        });
+        };
+        Optional<String> token = Optional.ofNullable(fields.get(SECURITY_TOKEN));
+        return guarded(client, credential.accessKeyId(), () -> signer(credential.accessKeyId(), token, checkSignature).principal());
     }
 
     private static void checkFormDate(String date, Credential credential) {

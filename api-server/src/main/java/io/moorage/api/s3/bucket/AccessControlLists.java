@@ -125,6 +125,7 @@ public final class AccessControlLists {
         }
         if (acl.isPublic() && !bucket.acls().orElseThrow().publicObjects()) {
             changeAcls(exchange, bucket, acls -> acls.publicObjects(true));
+            exchange.http().audit().setSideEffect();
         }
     }
 
@@ -142,8 +143,7 @@ public final class AccessControlLists {
             }
         }
         if (acl.isPublic() && bucket.blocks(PublicAccessBlock::blockPublicAcls)) {
-            throw new S3Exception(
-                    S3ErrorCode.ACCESS_DENIED,
+            throw S3Exception.denied("BlockPublicAcls",
                     "The ACL is public, which BlockPublicAcls of the bucket or of the cluster forbids.");
         }
     }

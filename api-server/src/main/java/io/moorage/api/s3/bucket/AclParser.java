@@ -138,8 +138,7 @@ record AclParser(String owner, String bucketOwner, Supplier<List<String>> users)
 
     private void checkOwner(String id) {
         if (!id.isEmpty() && !isId(id, owner.equals(Acl.BUCKET_OWNER) ? bucketOwner : owner)) {
-            throw new S3Exception(
-                    S3ErrorCode.ACCESS_DENIED,
+            throw S3Exception.denied("an ACL cannot change the owner",
                     "An ACL cannot change the owner; send the Owner that reading the ACL returns.");
         }
     }

@@ -37,6 +37,7 @@ public final class Authorization {
     private static final Permission PUT_RETENTION = new Permission("s3:PutObjectRetention", Access.READ_WRITE);
     private static final Permission PUT_LEGAL_HOLD = new Permission("s3:PutObjectLegalHold", Access.READ_WRITE);
     private static final String EXPECTED_OWNER = "x-amz-expected-bucket-owner";
+    private static final String HIDDEN = "no grant shows the volume";
 
     private final BucketRegistry registry;
 
@@ -60,7 +61,7 @@ public final class Authorization {
         return authorizer.knows(bucket)
                         || authorizer.mayOwn(bucket) && registry.find(bucket).isEmpty()
                 ? new S3Exception(S3ErrorCode.NO_SUCH_BUCKET).with("BucketName", bucket)
-                : denied();
+                : denied(HIDDEN);
     }
 
     /** Like {@link #require}, for a request whose body is read before its keys are checked: the lists of objects do not count. */
@@ -71,14 +72,14 @@ public final class Authorization {
                 && BucketPolicies.inEffect(bucket)
                         .holders(AclPermission.WRITE)
                         .noneMatch(grantee -> Acl.includes(grantee, exchange.principal()))) {
-            throw denied();
+            throw denied(HIDDEN);
         }
         return bucket;
     }
 
     /** Finds the bucket of a form, whose credentials are still unread. @throws S3Exception AccessDenied */
     public Bucket requireForForm(String bucket) {
-        return registry.find(bucket).orElseThrow(Authorization::denied);
+        return registry.find(bucket).orElseThrow(() -> denied("the volume does not exist"));
     }
 
     /** Checks a request for what it addresses. @throws S3Exception AccessDenied */
@@ -107,7 +108,7 @@ public final class Authorization {
      */
     public static void confirm(S3Exchange exchange, Bucket bucket, String key, Entry entry) {
         if (!exchange.http().authorizer().confirms(bucket.name(), key, entry)) {
-            throw denied();
+            throw denied("");
         }
     }
 
@@ -115,7 +116,7 @@ public final class Authorization {
         exchange.header(header).ifPresent(expected -> {
             if (!List.of(Owner.ACCOUNT, bucket.owner(), Owner.idOf(bucket.owner()))
                     .contains(expected)) {
-                throw denied();
+                throw denied(header + " names another owner");
             }
         });
     }
@@ -151,7 +152,7 @@ public final class Authorization {
     /** @throws S3Exception AccessDenied if the request is not signed */
     public void checkSignedIn(S3Exchange exchange) {
         if (exchange.principal().isAnonymous()) {
-            throw denied();
+            throw denied("the request is not signed");
         }
     }
 
@@ -164,15 +165,15 @@ public final class Authorization {
             Authorizer authorizer = exchange.http().authorizer();
             throw authorizer.mayOwn(name)
                             && exchange.principal().sessionPolicy().isEmpty()
-                    ? new S3Exception(S3ErrorCode.BUCKET_ALREADY_EXISTS).with("BucketName", name)
-                    : denied();
+                    ? new S3Exception(S3ErrorCode.BUCKET_ALREADY_EXISTS).with("BucketName", name).refusedBy("")
+                    : denied("");
         }
     }
 
     /** @throws S3Exception AccessDenied if a session policy does not allow ListBuckets */
     void checkListBuckets(S3Exchange exchange) {
         if (!exchange.http().authorizer().isWithinSession("s3:ListAllMyBuckets", Scope.bucket("", ""))) {
-            throw denied();
+            throw denied("session policy");
         }
     }
 
@@ -195,21 +196,24 @@ public final class Authorization {
         if (permission.action().contains("[Version]") || version.isPresent()) {
             exchange.implyVersion(version);
         }
-        if (!authorizer.decide(needed, scope).allowed()) {
+        Authorizer.Decision decision = authorizer.decide(needed, scope);
+        if (!decision.allowed()) {
             boolean isMissing = isRead
                     && !key.isEmpty()
                     && version.isEmpty()
                     && !authorizer.isForbidden(needed, scope)
                     && authorizer.allows(Permission.LIST, Scope.bucket(bucket.name(), key))
                     && lookUp(bucket, key, version).isEmpty();
-            throw isMissing ? new S3Exception(S3ErrorCode.NO_SUCH_KEY).with("Key", key) : denied();
+            S3Exception error = isMissing ? new S3Exception(S3ErrorCode.NO_SUCH_KEY).with("Key", key) : denied("");
+            // The authorizer remembers only the first denial, and DeleteObjects may have many.
+            throw error.refusedBy(decision.ruleWithoutKeys());
         }
         boolean changesSnapshot = permission.access() != Access.READ_ONLY
                 && SnapshotPath.isReserved(key)
                 && (permission.equals(Permission.WRITE)
                         || bucket.snapshotPath(exchange, key).isPresent());
         if (changesSnapshot) {
-            throw new S3Exception(S3ErrorCode.ACCESS_DENIED, "The key " + SnapshotPath.readOnlyMessage(key) + ".");
+            throw S3Exception.denied("snapshots are read-only", "The key " + SnapshotPath.readOnlyMessage(key) + ".");
         }
         // The settings of a bucket can be changed while its limits are exhausted.
         if (permission.access() != Access.ADMIN) {
@@ -231,7 +235,7 @@ public final class Authorization {
         }
     }
 
-    private static S3Exception denied() {
-        return new S3Exception(S3ErrorCode.ACCESS_DENIED);
+    private static S3Exception denied(String rule) {
+        return S3Exception.denied(rule, S3ErrorCode.ACCESS_DENIED.message());
     }
 }

@@ -3,6 +3,7 @@ package io.moorage.api.s3.bucket;
 import io.moorage.admin.control.ControlPlane;
 import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.api.config.ApiConfig;
+import io.moorage.api.errors.RequestOutcome;
 import io.moorage.api.s3.bucket.BucketDocuments.CreateBucket;
 import io.moorage.api.s3.http.Owner;
 import io.moorage.api.s3.http.S3ErrorCode;
@@ -211,7 +212,7 @@ public final class BucketOperations {
             plane.deleteVolume(bucket.name(), false);
         } catch (MoorageException e) {
             if (e.code() == ErrorCode.ERROR_CODE_LOCKED) {
-                throw new S3Exception(S3ErrorCode.ACCESS_DENIED, "Access Denied because " + e.getMessage());
+                throw S3Exception.denied(RequestOutcome.OBJECT_LOCK, "Access Denied because " + e.getMessage());
             }
             throw e.code() == ErrorCode.ERROR_CODE_NOT_EMPTY
                     ? new S3Exception(S3ErrorCode.BUCKET_NOT_EMPTY).with("BucketName", bucket.name())

@@ -287,7 +287,8 @@ public final class BucketPolicies implements Policies {
                                                 + String.join(" and ", keys) + ", which cannot be known here");
                     }));
         } catch (S3Exception e) {
-            return Optional.of(new Decision(false, rule + ", which is not valid: " + e.getMessage()));
+            String invalid = rule + ", which is not valid";
+            return Optional.of(new Decision(false, invalid + ": " + e.getMessage(), invalid));
         }
     }
 }

@@ -122,7 +122,7 @@ public record CorsConfiguration(List<CorsRule> rules) {
                         S3ErrorCode.ACCESS_FORBIDDEN,
                         "CORSResponse: This CORS request is not allowed. This is usually because the evalution of Origin,"
                                 + " request method / Access-Control-Request-Method or Access-Control-Request-Headers are"
-                                + " not whitelisted by the resource's CORS spec."))
+                                + " not whitelisted by the resource's CORS spec.").refusedBy("the CORS rules of the bucket"))
                 .forEach(exchange::setHeader);
         exchange.respond(200);
     }

@@ -1,7 +1,7 @@
 package io.moorage.api.s3.bucket;
 
+import io.moorage.api.errors.RequestOutcome;
 import io.moorage.api.http.HttpDates;
-import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlReader;
@@ -86,7 +86,7 @@ public record ObjectRetention(Mode mode, Instant until) {
         boolean sameMode = after.isPresent() && after.get().mode() == mode;
         boolean bypassed = mode == Mode.GOVERNANCE && bypassGovernance;
         if (!bypassed && !(notShorter && sameMode)) {
-            throw new S3Exception(S3ErrorCode.ACCESS_DENIED, "Access Denied because object protected by object lock.");
+            throw S3Exception.denied(RequestOutcome.OBJECT_LOCK, "Access Denied because object protected by object lock.");
         }
     }
 

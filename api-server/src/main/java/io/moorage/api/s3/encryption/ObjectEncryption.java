@@ -301,8 +301,7 @@ public final class ObjectEncryption {
                 return new Unlocked(info, null);
             }
             ObjectKey key = unwrap(info, customer)
-                    .orElseThrow(() -> new S3Exception(
-                            S3ErrorCode.ACCESS_DENIED,
+                    .orElseThrow(() -> S3Exception.denied("the encryption key is not that of the object",
                             "Access Denied: the provided encryption key is not the key of this object."));
             if (info.encryptedSize() != entry.getSize()) {
                 throw new S3Exception(

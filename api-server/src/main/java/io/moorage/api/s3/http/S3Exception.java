@@ -41,8 +41,21 @@ public final class S3Exception extends HttpError {
         return new S3Exception(S3ErrorCode.NOT_IMPLEMENTED, message);
     }
 
+    /** Returns AccessDenied. @param rule for the audit log; see {@link io.moorage.api.errors.RequestOutcome#rule} */
+    public static S3Exception denied(String rule, String message) {
+        S3Exception denial = new S3Exception(S3ErrorCode.ACCESS_DENIED, message);
+        denial.refusedBy(rule);
+        return denial;
+    }
+
     /** Translates an error of the cluster. */
     public static S3Exception of(MoorageException e) {
+        S3Exception error = worded(e);
+        error.answers(e);
+        return error;
+    }
+
+    private static S3Exception worded(MoorageException e) {
         if (e instanceof BodyLengthException) {
             return new S3Exception(S3ErrorCode.INCOMPLETE_BODY);
         }

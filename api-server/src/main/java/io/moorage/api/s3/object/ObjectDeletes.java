@@ -102,7 +102,7 @@ public final class ObjectDeletes implements AutoCloseable {
                 exchange.dateHeader("x-amz-if-match-last-modified-time"),
                 exchange.header(IF_SIZE).map(ObjectDeletes::size));
         deletion.version()
-                .ifPresent(version -> exchange.http().auditVersion(bucket.name(), deletion.key(), version, 0));
+                .ifPresent(version -> exchange.http().auditKey(bucket.name(), deletion.key(), version, null));
         Outcome outcome = delete(bucket, deletion, Authorization.bypassesGovernance(exchange));
         outcome.version().or(outcome::marker).ifPresent(version -> exchange.setHeader("x-amz-version-id", version));
         if (outcome.marker().isPresent()) {
@@ -182,11 +182,11 @@ public final class ObjectDeletes implements AutoCloseable {
         exchange.http().chargeOnCredit(outcomes.size() - refused - 1, refused);
         for (Outcome outcome : outcomes) {
             exchange.http()
-                    .auditVersion(
+                    .auditKey(
                             bucket.name(),
                             outcome.key(),
                             outcome.version().orElse(""),
-                            outcome.error().map(S3Exception::status).orElse(0));
+                            outcome.error().map(S3Exception::outcome).orElse(null));
         }
         exchange.respond(200, document(outcomes, request.quiet()));
     }

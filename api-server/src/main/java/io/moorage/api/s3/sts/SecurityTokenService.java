@@ -151,9 +151,7 @@ public final class SecurityTokenService {
             http.context().contentType(CONTENT_TYPE);
             http.context().result(response.bytes());
         } catch (LimitExceededException e) {
-            StsException throttled = new StsException(400, "Throttling", Reasons.of(e));
-            throttled.setCause(e);
-            throw throttled.header("Retry-After", Long.toString(e.retryAfterSeconds()));
+            throw new StsException(400, "Throttling", Reasons.of(e)).refusedBy(Reasons.of(e)).header("Retry-After", Long.toString(e.retryAfterSeconds()));
         } catch (S3Exception e) {
             throw StsException.of(e);
         } catch (MoorageException e) {
@@ -204,8 +202,8 @@ public final class SecurityTokenService {
                 person.users().stream().filter(each -> each.name().equals(role)).findFirst();
         if (found.isEmpty()) {
             String reason = "no StorageUser of this name lists it in spec.subjects, or the user is suspended";
-            http.audit().setRefused(person.signIn(), reason);
-            throw StsException.accessDenied(refusal + reason);
+            http.audit().setSigner(person.signIn());
+            throw StsException.accessDenied(refusal + reason).refusedBy(reason);
         }
         User user = found.get();
         setPrincipal(http, person.actingAs(List.of(user)));
@@ -294,7 +292,7 @@ public final class SecurityTokenService {
         try {
             key = signatures.verifySecurityTokenRequest(head, signedPaths, body, http.client());
         } catch (S3Exception e) {
-            throw S3Signatures.audited(http, e);
+            throw S3Signatures.refused(e);
         }
         setPrincipal(
                 http,

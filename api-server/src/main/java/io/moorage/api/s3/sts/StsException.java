@@ -20,8 +20,11 @@ final class StsException extends HttpError {
         return new StsException(400, "ValidationError", message);
     }
 
+    /** @param message is also the rule in the audit log, so it must not quote the credentials */
     static StsException accessDenied(String message) {
-        return new StsException(403, "AccessDenied", message);
+        StsException denial = new StsException(403, "AccessDenied", message);
+        denial.refusedBy(message);
+        return denial;
     }
 
     /** Translates what went wrong with a signature. */
@@ -34,7 +37,7 @@ final class StsException extends HttpError {
         };
         StsException translated = new StsException(e.status(), code, e.getMessage());
         e.headers().forEach(translated::header);
-        translated.setCause(e.getCause());
+        translated.translates(e);
         return translated;
     }
 

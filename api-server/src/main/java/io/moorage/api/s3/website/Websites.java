@@ -150,6 +150,7 @@ public final class Websites {
         if (!isReadable(page, bucket)) {
             throw error;
         }
+        exchange.http().audit().setFailure(error);
         page.respond(error.status());
         send(page, bucket);
     }
@@ -191,6 +192,7 @@ public final class Websites {
             super(error.status(), Reasons.of(error));
             this.code = error.code().code();
             error.headers().forEach(this::header);
+            translates(error);
         }
 
         @Override

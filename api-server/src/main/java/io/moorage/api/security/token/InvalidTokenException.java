@@ -2,6 +2,7 @@ package io.moorage.api.security.token;
 
 import io.moorage.api.errors.HttpError;
 import io.moorage.api.security.SignIn;
+import io.moorage.protocol.Reasons;
 
 /** A token does not prove who sent it. The message is for the client and never contains the token. */
 public final class InvalidTokenException extends Exception {
@@ -51,9 +52,10 @@ public final class InvalidTokenException extends Exception {
         return signIn;
     }
 
-    /** Makes this the cause of a response, so that the audit log can name the person. */
+    /** Makes a response a refusal with this cause, so that the audit log can name the person. */
     public <E extends HttpError> E answeredBy(E error) {
         error.setCause(this);
+        error.refusedBy(Reasons.of(this));
         return error;
     }
 

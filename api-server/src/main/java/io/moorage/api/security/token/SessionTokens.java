@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -223,18 +224,26 @@ public final class SessionTokens {
         return "ASIA" + "0".repeat(ID_BITS / 5 - text.length()) + text;
     }
 
+    /** Like {@link #verify(String, String, BiConsumer)}, for a request whose signature has been checked. */
+    public Session verify(String accessKeyId, String token) throws InvalidTokenException {
+        return verify(accessKeyId, token, (secret, signIn) -> {});
+    }
+
     /**
      * Verifies a session token and looks up its user.
      *
      * @param accessKeyId that the request is signed with
+     * @param checkSignature throws unless the sender has the session's secret. It runs before any refusal that names the person, because
+     *     the token travels with each request and proves nothing by itself
      */
-    public Session verify(String accessKeyId, String token) throws InvalidTokenException {
+    public Session verify(String accessKeyId, String token, BiConsumer<String, SignIn> checkSignature) throws InvalidTokenException {
         JWTClaimsSet claims = decrypt(token, UnaryOperator.identity());
         try {
             if (!accessKeyId.equals(claims.getJWTID())) {
                 throw InvalidTokenException.invalid("the session token belongs to another access key");
             }
             SignIn signIn = signIn(claims);
+            checkSignature.accept(claims.getStringClaim(SECRET), signIn);
             Instant expires = claims.getExpirationTime().toInstant();
             if (!Instant.now().isBefore(expires)) {
                 throw InvalidTokenException.expired(
