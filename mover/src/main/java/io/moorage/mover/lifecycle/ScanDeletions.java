@@ -5,6 +5,7 @@ import com.google.common.escape.Escaper;
 import com.google.common.escape.Escapers;
 import io.micrometer.core.instrument.Counter;
 import io.moorage.admin.jobs.DeletionLog;
+import io.moorage.protocol.Plurals;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -104,7 +105,7 @@ final class ScanDeletions {
     /** Writes the deletions that have no line yet. */
     void flush() {
         unwritten.forEach((cause, range) -> DeletionLog.record(
-                "deleted " + range.count + " " + cause.kind.noun + (range.count == 1 ? "" : "s")
+                "deleted " + Plurals.count(range.count, cause.kind.noun)
                         + (hidesKeys.get()
                                 ? " in " + quoted("")
                                 : " from " + quoted(range.first) + " to " + quoted(range.last)),
