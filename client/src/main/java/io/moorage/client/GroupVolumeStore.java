@@ -105,7 +105,7 @@ record GroupVolumeStore(
 
     @Override
     public VolumeMounts mounts() {
-        return new VolumeMounts(volume, calls, directory, channels, writer, joiner, recentFiles, CallOptions.DEFAULT);
+        return new VolumeMounts(this, CallOptions.DEFAULT);
     }
 
     @Override

@@ -3,10 +3,13 @@ package io.moorage.client;
 import io.moorage.client.VersionedStore.ComposeOptions;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.rpc.CallFailure;
+import io.moorage.protocol.MountShare;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.CopyOrBuilder;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.Part;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.StatRequest;
@@ -14,6 +17,7 @@ import io.moorage.protocol.v1.VersionSelector;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -60,6 +64,21 @@ record LostSourceGuard(GroupVolumeStore store) {
             Source source = Source.of(from, VersionedStore.newest());
             check(source, to, false, call);
             checkKeys(source, to, call);
+        }
+    }
+
+    /**
+     * Checks a rename or a copy of a range through a shared mount. Programs rename all the time, so neither a node that is merely away nor
+     * SSE-S3 starts this check. An exclusive mount cannot be checked, because it has confirmed the rename before it sends it.
+     */
+    void checkMount(MountRequest call, Function<MountRequest, MountResponse> reads) {
+        if (MountShare.mayOccurIn(call) && !store.directory().timelySnapshot().hasAllBytes()) {
+            MountShare.find(call, reads)
+                    .ifPresent(share -> check(
+                            Source.of(share.source(), VersionedStore.newest()),
+                            share.target(),
+                            false,
+                            CallOptions.DEFAULT));
         }
     }
 

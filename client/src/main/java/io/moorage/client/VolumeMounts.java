@@ -84,6 +84,7 @@ public final class VolumeMounts {
         }
     }
 
+    private final GroupVolumeStore store;
     private final VolumeRef volume;
     private final GroupCalls calls;
     private final GroupDirectory directory;
@@ -93,28 +94,21 @@ public final class VolumeMounts {
     private final RecentFiles recent;
     private final CallOptions options;
 
-    VolumeMounts(
-            VolumeRef volume,
-            GroupCalls calls,
-            GroupDirectory directory,
-            NodeChannels channels,
-            ContentWriter writer,
-            ExtentJoiner joiner,
-            RecentFiles recent,
-            CallOptions options) {
-        this.volume = volume;
-        this.calls = calls;
-        this.directory = directory;
-        this.channels = channels;
-        this.writer = writer;
-        this.joiner = joiner;
-        this.recent = recent;
+    VolumeMounts(GroupVolumeStore store, CallOptions options) {
+        this.store = store;
+        this.volume = store.volume();
+        this.calls = store.calls();
+        this.directory = store.directory();
+        this.channels = store.channels();
+        this.writer = store.writer();
+        this.joiner = store.joiner();
+        this.recent = store.recentFiles();
         this.options = options;
     }
 
     /** Returns these mounts for a user, whose uploads and sessions count for that user's share. */
     public VolumeMounts of(String user) {
-        return new VolumeMounts(volume, calls, directory, channels, writer, joiner, recent, options.withUser(user));
+        return new VolumeMounts(store, options.withUser(user));
     }
 
     public FileCompaction compaction() {
@@ -285,7 +279,7 @@ public final class VolumeMounts {
         try {
             if (length == 0) {
                 new BodyBuffer(body, 0).fill(0);
-                MountResponse response = submit(call, command);
+                MountResponse response = call.hasMove() || call.hasCopy() ? share(call, command) : submit(call, command);
                 if (call.hasCreate() && response.hasFile()) {
                     // A new file has no key yet.
                     recent.rememberKeyName(volume, response.getFile().getPosix().getFileId(), "");
@@ -306,6 +300,23 @@ public final class VolumeMounts {
             return e.response;
         } catch (MoorageException e) {
             throw askToRepeat(e, List.of(call));
+        }
+    }
+
+    /** Submits a change that passes bytes on without reading them, unless they are lost. */
+    private MountResponse share(MountRequest call, MountCommand.Builder command) {
+        try {
+            new LostSourceGuard(store).checkMount(call, query -> query(query, command.getHolder()));
+            return submit(call, command);
+        } catch (MoorageException e) {
+            if (e.code() != ErrorCode.ERROR_CODE_UNSAFE) {
+                throw e;
+            }
+            // The kernel then copies by reads, which fail only for the lost ranges.
+            return MountResponse.newBuilder()
+                    .setError(call.hasCopy() ? MountError.MOUNT_ERROR_NOT_SHAREABLE : MountError.MOUNT_ERROR_UNREADABLE)
+                    .setMessage(Reasons.of(e))
+                    .build();
         }
     }
 

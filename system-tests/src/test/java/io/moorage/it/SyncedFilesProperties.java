@@ -8,12 +8,19 @@ import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.cli.files.RemotePath;
+import io.moorage.it.mounts.MountCalls;
 import io.moorage.it.s3.S3Clients;
+import io.moorage.protocol.v1.CopyCall;
+import io.moorage.protocol.v1.MountError;
+import io.moorage.protocol.v1.MountRequest;
+import io.moorage.protocol.v1.MountResponse;
+import io.moorage.protocol.v1.MoveCall;
 import io.moorage.sdk.WriteOptions;
 import io.moorage.sdk.model.CheckReport;
 import io.moorage.sdk.model.S3Fields;
 import io.moorage.testkit.DiskDamage;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +32,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.BiFunction;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
@@ -195,7 +203,7 @@ class SyncedFilesProperties {
         }
     }
 
-    private void mendsLostFiles(String volume, String source) throws IOException {
+    private void mendsLostFiles(String volume, String source) throws Exception {
         String target = volume + ":team/copy/";
         List<String> names = new ArrayList<>(List.of("team/copy/a", "team/copy/b/c", "team/copy/d"));
         Collections.shuffle(names, random);
@@ -245,6 +253,9 @@ class SyncedFilesProperties {
         }
 
         refusesToSpread(volume, lost);
+        if (volume.equals("tree")) {
+            refusesToSpreadThroughAMount(lost);
+        }
 
         if (CommandPlaces.isLocal(source) && random.nextBoolean()) {
             member.expect(0, "put", "-r", "--skip-existing", source + ".", target);
@@ -273,10 +284,43 @@ class SyncedFilesProperties {
         admin.write(volume + ":" + lost, "w".repeat(100_000));
         assertThat(admin.expect(4, "snapshot", "restore", volume + "@damaged:" + lost))
                 .contains("has lost bytes");
+        // The restore of a directory is not refused, and can be undone.
+        admin.expect(0, "snapshot", "restore", volume + "@damaged:team/copy/", "--undo-snapshot=undo");
+        admin.expect(0, "snapshot", "restore", volume + "@undo:team/copy/");
+        assertThat(admin.read(volume + ":team/copy/")).containsValue("w".repeat(100_000));
         member.expect(0, "cp", "-f", volume + ":" + lost, good);
         member.expect(0, "mv", "-f", good, volume + ":team/aside-whole");
         member.expect(0, "rm", volume + ":" + lost);
         member.expect(0, "mv", volume + ":team/aside", volume + ":" + lost);
+    }
+
+    private void refusesToSpreadThroughAMount(String lost) throws Exception {
+        admin.expect(0, "mv", "tree:" + lost, "tree:mounted/lost");
+        admin.write("tree:mounted/good", "good");
+        admin.write("tree:mounted/whole", "w".repeat(100_000));
+        MountCalls mount = new MountCalls(URI.create(cluster.url()), TestUsers.ADMIN, "tree", "mounted/");
+        long top = mount.open();
+        BiFunction<String, String, MountRequest.Builder> moving = (from, to) -> MountRequest.newBuilder()
+                .setMove(MoveCall.newBuilder()
+                        .setFromDirectoryId(top)
+                        .setFromName(from)
+                        .setToDirectoryId(top)
+                        .setToName(to));
+        assertThat(mount.error(moving.apply("lost", "good"))).isEqualTo(MountError.MOUNT_ERROR_UNREADABLE);
+        long lostId = idOf(mount.ok(moving.apply("lost", "aside")));
+        long goodId = idOf(mount.ok(moving.apply("good", "kept")));
+        long wholeId = idOf(mount.ok(moving.apply("whole", "new")));
+        CopyCall.Builder copy = CopyCall.newBuilder().setToFileId(goodId).setLength(100_000);
+        assertThat(mount.error(MountRequest.newBuilder().setCopy(copy.setFromFileId(lostId))))
+                .isEqualTo(MountError.MOUNT_ERROR_NOT_SHAREABLE);
+        assertThat(admin.api.files("tree").read("mounted/kept")).asString(StandardCharsets.UTF_8).isEqualTo("good");
+        mount.ok(MountRequest.newBuilder().setCopy(copy.setFromFileId(wholeId)));
+        mount.ok(moving.apply("new", "kept"));
+        admin.expect(0, "mv", "tree:mounted/aside", "tree:" + lost);
+    }
+
+    private static long idOf(MountResponse response) {
+        return response.getFile().getPosix().getFileId();
     }
 
     /** The only good copy of a file is on a node that is away. */

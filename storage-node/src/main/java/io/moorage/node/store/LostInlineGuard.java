@@ -1,11 +1,13 @@
 package io.moorage.node.store;
 
 import io.moorage.node.store.command.Refusal;
+import io.moorage.protocol.MountShare;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Copy;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
+import io.moorage.protocol.v1.ReadTreeRequest;
 import io.moorage.protocol.v1.VersionSelector;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +28,23 @@ public final class LostInlineGuard {
     private LostInlineGuard() {}
 
     public static boolean concerns(Command command) {
-        return !shares(command).isEmpty();
+        return MountShare.mayOccurIn(command.getMount().getCall()) || !shares(command).isEmpty();
+    }
+
+    private static List<Share> ofMount(StoreView view, Command command) {
+        ReadTreeRequest.Builder request = ReadTreeRequest.newBuilder()
+                .setVolumeId(command.getVolumeId())
+                .setHolder(command.getMount().getHolder());
+        try {
+            return MountShare.find(
+                            command.getMount().getCall(),
+                            query -> view.readTree(request.setCall(query).build()).getResponse())
+                    .map(share -> List.of(new Share(share.source(), NEWEST, 0, share.target(), false)))
+                    .orElse(List.of());
+        } catch (Refusal e) {
+            // The command itself gets the fitting refusal, or is redirected.
+            return List.of();
+        }
     }
 
     private static List<Share> shares(Command command) {
@@ -68,7 +86,7 @@ public final class LostInlineGuard {
 
     /** Throws a {@link Refusal} for lost bytes, and {@link LostContent} for damaged ones that another replica may have. */
     public static void check(StoreView view, Command command, boolean isOnlyReplica) {
-        for (Share share : shares(command)) {
+        for (Share share : command.hasMount() ? ofMount(view, command) : shares(command)) {
             if (!share.key.isEmpty() && !share.key.endsWith("/") && isRefused(view, command, share, isOnlyReplica)) {
                 throw Refusal.of(
                         ErrorCode.ERROR_CODE_UNSAFE,

@@ -9,6 +9,9 @@ import io.moorage.node.kv.KeyValueStore.Mutation;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.StoreFormat;
+import io.moorage.protocol.TreePaths;
+import io.moorage.protocol.v1.BuildTree;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Compose;
 import io.moorage.protocol.v1.Copy;
@@ -18,6 +21,7 @@ import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Part;
 import io.moorage.protocol.v1.Rename;
 import io.moorage.protocol.v1.RestoreState;
+import io.moorage.protocol.v1.VolumeSpec;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,6 +61,29 @@ class LostInlineGuardTest {
         assertThat(commands("lost", "free").filter(command -> !isRefused(command)))
                 .map(command -> command.getOperationCase().name())
                 .containsExactly("RENAME", "COMPOSE");
+    }
+
+    @Test
+    void mountReplacesNothingByALostFile() {
+        volume.raise(StoreFormat.NEWEST);
+        volume.configure(VolumeSpec.newBuilder().setMountable(true));
+        volume.apply(Command.newBuilder().setBuildTree(BuildTree.newBuilder().setLimit(100)));
+
+        assertThat(move("lost", "target")).matches(this::isRefused);
+        assertThat(List.of(move("lost", "free"), move("lost", "lost"), move("whole", "lost"), move("missing", "target")))
+                .noneMatch(this::isRefused);
+    }
+
+    private static Command move(String from, String to) {
+        Command.Builder command = Command.newBuilder();
+        command.getMountBuilder()
+                .getCallBuilder()
+                .getMoveBuilder()
+                .setFromDirectoryId(TreePaths.ROOT_ID)
+                .setFromName(from)
+                .setToDirectoryId(TreePaths.ROOT_ID)
+                .setToName(to);
+        return command.build();
     }
 
     private Stream<Command> commands(String from, String to) {

@@ -85,7 +85,7 @@ public final class MountCalls {
         return new Answer(MountResponse.parseDelimitedFrom(body), body.readAllBytes());
     }
 
-    MountError error(MountRequest.Builder request) throws Exception {
+    public MountError error(MountRequest.Builder request) throws Exception {
         return call(request, new byte[0]).response().getError();
     }
 
