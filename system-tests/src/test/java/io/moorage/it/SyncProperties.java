@@ -144,7 +144,6 @@ class SyncProperties {
             random = new Random(seed);
             places.expect(0, "volume", "create", "plain");
             places.expect(0, "volume", "create", "tree", "--mountable");
-            renameWhileListed(home + "/renamed/", "plain:renamed/");
             String source = home + "/me/";
             List<String> volumes = new ArrayList<>(List.of("plain:me/", "tree:me/"));
             LivingHome living = new LivingHome(Path.of(source), random);
@@ -160,6 +159,7 @@ class SyncProperties {
                         .as("night %d: %s", night, said)
                         .containsOnly(places.read(source));
             }
+            renameWhileListed(home + "/renamed/", "plain:renamed/");
         } finally {
             DiskDamage.deleteTree(home);
         }
@@ -215,9 +215,33 @@ class SyncProperties {
                 unmount(disk, home + "/" + volume + "/", volume + ":copy/");
                 unmountNested(home + "/nested-" + volume + "/", volume + ":nested/");
             }
+            unmountUnmarked(home + "/unmarked/", "plain:unmarked/");
         } finally {
             DiskDamage.deleteTree(home);
             DiskDamage.deleteTree(disk);
+        }
+    }
+
+    /** Only the shape of the trees shows this disk. */
+    private void unmountUnmarked(String source, String target) throws IOException {
+        String[] nightly = {"sync", "--delete", source, target};
+        Map<List<String>, Integer> exitCodes = Map.of(
+                List.of("2025/", "2026/"), 4,
+                List.of("lost+found/", "photo"), 4,
+                List.of("node_modules/a/", "node_modules/b/"), 0,
+                List.of("mail", "more-mail"), 0);
+        for (Map.Entry<List<String>, Integer> each : exitCodes.entrySet()) {
+            places.remove(target);
+            for (int number = 0; number < 10; number++) {
+                places.write(target + each.getKey().get(number % 2) + number, "good");
+            }
+            for (String stray : List.of("stray", "logs/stray")) {
+                places.write(source + stray, "new");
+                String said = places.expect(each.getValue(), nightly);
+                assertThat(places.read(target)).as(said).containsKey(stray);
+                assertThat(places.read(target).containsValue("good")).as(said).isEqualTo(each.getValue() != 0);
+            }
+            places.remove(source);
         }
     }
 

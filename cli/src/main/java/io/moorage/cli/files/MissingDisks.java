@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * emptiness alone proves nothing below the top. A directory counts if its copy has files that it lacks, and one of these holds:
  *
  * <ul>
- *   <li>It has no files, and is the top, is or was a mount point, or has a lost+found on either side. A mount point is empty if its
- *       disk was replaced, or if a container's host has not mounted the disk.
- *   <li>It is no longer a mount point. Programs may have written any number of files into the bare directory.
+ *   <li>It is bare, and is the top, is a mount point, or has a lost+found. A mount point is bare if its disk was replaced, or if a
+ *       container's host has not mounted the disk. A bare directory has no files, or a few stray ones in place of a whole tree.
+ *   <li>It is no longer a mount point, or has lost its lost+found. Programs may have written any number of files into the directory.
  * </ul>
  *
  * <p>Calls must come in the order of keys. Not thread-safe.
@@ -29,21 +29,42 @@ final class MissingDisks {
 
     private static final String LOST_AND_FOUND = "lost+found/";
 
+    private static final int MAX_STRAY_FILES = 3;
+
+    /** The least that stray files must stand in place of. An emptied spool loses no directory, and a cleaned project often one. */
+    private static final int MIN_LACKED_FILES = 10;
+
+    private static final int MIN_LACKED_DIRECTORIES = 2;
+
     private static final class OpenDirectory {
         final String path;
         Mount mount = Mount.NONE;
         boolean hasLostAndFound;
+        boolean hadLostAndFound;
         boolean isInSource;
-        boolean hasFiles;
+        long files;
         long lackedFiles;
+
+        /** These count only the direct subdirectories. A lacked one has files in the copy. */
+        long directories;
+
+        long lackedDirectories;
 
         OpenDirectory(String path) {
             this.path = path;
         }
 
         boolean looksUnmounted() {
-            boolean isTopOfDisk = path.isEmpty() || mount != Mount.NONE || (hasLostAndFound && isInSource);
-            return lackedFiles > 0 && (mount == Mount.FORMER || (isTopOfDisk && !hasFiles));
+            boolean isTopOfDisk = path.isEmpty() || mount != Mount.NONE || hasLostAndFound;
+            boolean wasTopOfDisk = mount == Mount.FORMER || (hadLostAndFound && !hasLostAndFound && isInSource);
+            return lackedFiles > 0 && (wasTopOfDisk || (isTopOfDisk && isBare()));
+        }
+
+        private boolean isBare() {
+            return files == 0
+                    || (files <= MAX_STRAY_FILES
+                            && lackedFiles >= MIN_LACKED_FILES
+                            && lackedDirectories >= Math.max(MIN_LACKED_DIRECTORIES, directories + 1));
         }
     }
 
@@ -61,9 +82,12 @@ final class MissingDisks {
         boolean isInSource = from != null && from.hasContent();
         boolean isInTarget = to != null && to.hasContent();
         for (OpenDirectory directory : open) {
-            directory.hasLostAndFound |= path.startsWith(LOST_AND_FOUND, directory.path.length());
+            if (path.startsWith(LOST_AND_FOUND, directory.path.length())) {
+                directory.hasLostAndFound |= from != null;
+                directory.hadLostAndFound |= to != null;
+            }
             directory.isInSource |= from != null;
-            directory.hasFiles |= isInSource;
+            directory.files += isInSource ? 1 : 0;
             directory.lackedFiles += !isInSource && isInTarget ? 1 : 0;
         }
     }
@@ -82,6 +106,11 @@ final class MissingDisks {
 
     private void leave() {
         OpenDirectory left = open.pop();
+        OpenDirectory parent = open.peek();
+        if (parent != null) {
+            parent.directories += left.isInSource ? 1 : 0;
+            parent.lackedDirectories += !left.isInSource && left.lackedFiles > 0 ? 1 : 0;
+        }
         if (left.looksUnmounted() && !contains(left.path)) {
             String path = found.size() < MAX_FOUND ? left.path : "";
             found.removeIf(inner -> inner.startsWith(path));
@@ -102,7 +131,7 @@ final class MissingDisks {
 
     /** Whether the source has no files at all, while its copy has some. */
     boolean isSourceEmpty() {
-        return !top.hasFiles && top.lackedFiles > 0;
+        return top.files == 0 && top.lackedFiles > 0;
     }
 
     boolean isOne(String path) {
