@@ -50,6 +50,14 @@ final class TieringJob extends UpkeepJob {
     /** Plans read all entries. The time from one to the next is their duration times this factor, to spare the leader. */
     private static final int PLAN_SHARE = 20;
 
+    /**
+     * Replace the two pauses above while a restore waits for offloads. A plan's duration includes its wait for a busy machine, so the usual
+     * factor would stop the restore for minutes.
+     */
+    private static final Duration URGENT_CYCLE_PAUSE = Duration.ofSeconds(5);
+
+    private static final int URGENT_PLAN_SHARE = 2;
+
     /** A plan is dropped after this time, because the entries may have been read or changed meanwhile. */
     private static final Duration PLAN_LIFETIME = Duration.ofMinutes(1);
 
@@ -152,7 +160,7 @@ final class TieringJob extends UpkeepJob {
         PlanTiersResponse response =
                 cluster.client().extents().planTiers((cursor == null ? request : request.setAfter(cursor)).build());
         Instant now = cluster.clock().instant();
-        nextPlan = start.plus(Duration.between(start, now).multipliedBy(PLAN_SHARE));
+        nextPlan = start.plus(Duration.between(start, now).multipliedBy(isUrgent() ? URGENT_PLAN_SHARE : PLAN_SHARE));
         Plan next = new Plan(response, Comparators.max(nextPlan, now.plus(PLAN_LIFETIME)));
         for (StoredExtent sample : response.getSamplesList()) {
             ByteString store = sample.getPlace().getGroupId();
@@ -226,8 +234,12 @@ final class TieringJob extends UpkeepJob {
             report(volume);
         }
         if (cursor == null || present.failures == MAX_FAILURES) {
-            nextPlan = nextPlan.plus(CYCLE_PAUSE);
+            nextPlan = nextPlan.plus(isUrgent() && present.failures == 0 ? URGENT_CYCLE_PAUSE : CYCLE_PAUSE);
         }
+    }
+
+    private boolean isUrgent() {
+        return lastPolicy.getRule().getMakesRoom();
     }
 
     private void noteFailure(Volume volume, ByteString store, Exception failure) {

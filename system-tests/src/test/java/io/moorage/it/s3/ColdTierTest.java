@@ -123,11 +123,12 @@ class ColdTierTest {
             new MoorageClient(S3Fixture.client().admin().addresses(), 1);
     private final PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private Instant now = Instant.now();
+    private Duration planTime = Duration.ZERO;
     private final ColdStoreStatuses statuses =
             new ColdStoreStatuses(new ClusterMemories(), new EventRecorder(S3Fixture.kubernetes(), () -> now), metrics);
     private final StoreCredentials credentials =
             new StoreCredentials(S3Fixture.kubernetes(), false, IdentityGrants.NONE);
-    private final AssignedCluster assigned = new AssignedCluster(operator, new StoreLocations(false), () -> now);
+    private final AssignedCluster assigned = new AssignedCluster(operator, new StoreLocations(false), this::readClock);
     private final Deque<Runnable> steps = new ArrayDeque<>();
     private final JobRunner runner = new JobRunner(
             new ByteBudget(System::nanoTime),
@@ -265,6 +266,27 @@ class ColdTierTest {
         pass();
         assertThat(allObjects()).isEmpty();
         assertThat(status().problem()).isNotNull();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void slowPlanDelaysOffloadsUnlessARestoreWaitsForThem(boolean isRestoring) {
+        assigned.overfilling().setCount(name, isRestoring ? 1 : 0);
+        planTime = Duration.ofSeconds(40);
+        put("a", SIZE, "GLACIER");
+        passUntil(() -> coldBytes("a") == SIZE);
+        put("b", SIZE, "GLACIER");
+        pass();
+        assertThat(coldBytes("b")).isEqualTo(isRestoring ? SIZE : 0);
+    }
+
+    /** The tiering job reads the clock when it has got a plan. */
+    private Instant readClock() {
+        if (StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("makePlan")))) {
+            now = now.plus(planTime);
+        }
+        return now;
     }
 
     /** Earlier releases wrote the same objects, but no identity. */
