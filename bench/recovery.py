@@ -4,6 +4,7 @@
 Each round starts a new cluster, and draws from its seed: the cluster's age, an encrypted and a coded volume, a node that lags, how each
 node ends, which disks return, and a kill or a full disk during `moorage recover`. The round then does only what the command, the status
 and docs/how-to/handle-failures.md say. Round n has the seed SEED + n, so `bench/recovery.py 0 SEED` repeats one round.
+`--short` plays only a power cut of the storage nodes in a young cluster with one surviving disk, and does not wait for the healing.
 
 A power cut kills all processes at once, and empties the floors of the logs, which are never synced. Other unsynced bytes stay.
 Needs Linux, Python 3.10, 100 ports, and `unshare --user --mount` for the disks that fill. A failed round keeps its directory.
@@ -86,6 +87,22 @@ class Disaster:
             fate="empty" if is_power_cut else dice.choice(("empty", "off", "late")),
             mishap=dice.choice(("none", "kill-node", "kill-node", "kill-command", "full-disk", "full-disk")),
             mishap_step=dice.choice((0, 1, 1, 2)),
+        )
+
+    @staticmethod
+    def power_cut(seed: int) -> "Disaster":
+        """Returns the disaster of a short round, which draws only the surviving disk."""
+        return Disaster(
+            nodes=3,
+            volumes=("plain",),
+            overwrites=0,
+            lagging=None,
+            endings=("KILL",) * 3,
+            is_power_cut=True,
+            gone=tuple(sorted(random.Random(seed).sample(range(3), 2))),
+            fate="off",
+            mishap="none",
+            mishap_step=0,
         )
 
     @property
@@ -189,10 +206,11 @@ class Cluster:
 class Round:
     """One disaster. A file is named by its volume and key, and its content follows from that name and its size."""
 
-    def __init__(self, cluster: Cluster, seed: int) -> None:
+    def __init__(self, cluster: Cluster, seed: int, is_short: bool) -> None:
         self.cluster = cluster
         self.seed = seed
-        self.disaster = Disaster.draw(seed)
+        self.is_short = is_short
+        self.disaster = Disaster.power_cut(seed) if is_short else Disaster.draw(seed)
         self.dice = random.Random(seed)
         # The sizes of the files that a returned disk has acknowledged, and of those that it may lack.
         self.owed: dict[tuple[str, str], int] = {}
@@ -207,8 +225,9 @@ class Round:
             self.restart()
             self.recover()
             self.verify()
-            self.heal()
-            self.verify()
+            if not self.is_short:
+                self.heal()
+                self.verify()
         finally:
             self.cluster.attempt("down", "--signal", "KILL")
             for disk in self.mounts:
@@ -262,7 +281,10 @@ class Round:
             is_owed = disaster.lagging in disaster.gone or len(disaster.gone) < 2
             self.write(self.owed if is_owed else self.doubtful, "late")
         with self.writing() if disaster.lagging in disaster.gone else contextlib.nullcontext():
-            if disaster.is_power_cut:
+            if self.is_short:
+                with ThreadPoolExecutor(len(running)) as killers:
+                    list(killers.map(self.end, running))
+            elif disaster.is_power_cut:
                 cluster.run("down", "--signal", "KILL")
             else:
                 for node in running:
@@ -299,7 +321,7 @@ class Round:
         cluster, disaster = self.cluster, self.disaster
         if disaster.mishap == "full-disk":
             self.move_to_small_disk(cluster.disk(disaster.returned[0]))
-        if disaster.is_power_cut:
+        if disaster.is_power_cut and not self.is_short:
             # Without a majority, this fails after it has started all processes.
             cluster.attempt("up", "--timeout", "20s")
         else:
@@ -321,6 +343,9 @@ class Round:
         if len(disaster.gone) < 2:
             return
         command = ["recover", "--lost", ",".join(f"node-{node}" for node in disaster.gone)]
+        if self.is_short:
+            self.insist([*command, "--accept-data-loss"], lambda code, _: code == 0)
+            return
         if disaster.fate == "empty":
             said = self.insist(["status"], lambda _, said: "`moorage recover" in said)
             command = re.findall(r"`moorage (recover[^`]*)`, and repeat it with --accept-data-loss", said)[0].split()
@@ -382,7 +407,7 @@ class Round:
                 for node in self.disaster.returned:
                     self.cluster.run("node", "stop", f"node-{node}")
                     self.cluster.attempt("node", "start", f"node-{node}", "--timeout", "20s")
-            time.sleep(5)
+            time.sleep(1 if self.is_short else 5)
 
     def heal(self) -> None:
         cluster, disaster = self.cluster, self.disaster
@@ -414,6 +439,7 @@ def main() -> int:
     parser.add_argument("seed", nargs="?", type=int, default=int(time.time()), help="default: the time")
     parser.add_argument("--moorage", type=Path, default=Path(__file__).parent.parent / "moorage", help="the command to test")
     parser.add_argument("--port-base", type=int, default=int(os.environ.get("PORT_BASE", "22000")))
+    parser.add_argument("--short", action="store_true", help="only a power cut in a young cluster; give 0 seconds for one round")
     options = parser.parse_args()
     if IN_NAMESPACE not in os.environ:
         os.environ[IN_NAMESPACE] = "1"
@@ -426,7 +452,7 @@ def main() -> int:
     while True:
         began = time.monotonic()
         directory = Path(tempfile.mkdtemp(prefix=f"recovery-{seed}-"))
-        played = Round(Cluster(options.moorage.resolve(), directory, options.port_base), seed)
+        played = Round(Cluster(options.moorage.resolve(), directory, options.port_base), seed, options.short)
         print(f"seed {seed}: {played.disaster}", flush=True)
         try:
             played.play()
