@@ -487,9 +487,10 @@ paths:
       tags: [users]
       summary: Change the fields of a user that the body has
       description: 'Changes the rate limits that the body names; 0 removes one. The other fields are replaced.'
+      parameters: [{$ref: '#/components/parameters/widen'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/UserChanges'}}}}
       responses: {'200': {description: The user, content: {application/json: {schema: {$ref: '#/components/schemas/User'}}}}, default: {$ref: '#/components/responses/Problem'}}
-    delete: {operationId: deleteUser, tags: [users], summary: Delete a user, responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}}
+    delete: {operationId: deleteUser, tags: [users], summary: Delete a user, parameters: [{$ref: '#/components/parameters/widen'}], responses: {'204': {description: Deleted}, default: {$ref: '#/components/responses/Problem'}}}
   '/storage/users/{user}/key':
     parameters: [{name: user, in: path, required: true, schema: {type: string}}]
     post:
@@ -987,6 +988,7 @@ components:
     delimiter: {name: delimiter, in: query, schema: {type: string, default: /}}
     recursiveList: {name: recursive, in: query, description: Also list the entries of subdirectories, schema: {type: boolean}}
     contents: {name: contents, in: query, description: Add the contents of small files to a recursive list, schema: {type: boolean}}
+    widen: {name: force, in: query, description: 'Also if a suspension or a Deny then stops binding a subject of the user', schema: {type: boolean, default: false}}
     omitDenied: {name: omitDenied, in: query, description: 'Leave out the names that a policy denies, instead of refusing the list of one directory. Do not copy or delete by such a list', schema: {type: boolean}}
     startAfter: {name: startAfter, in: query, description: The next of the previous page, schema: {type: string}}
     listLimit: {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}

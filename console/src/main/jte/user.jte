@@ -30,7 +30,10 @@
           </div>
         @endfor
         <button type="button" class="link" data-add-row>Add subject</button>
-        @if(!page.deletionWarning().isEmpty())<p class="muted">Before you remove a person: ${Words.name(page.deletionWarning())}.</p>@endif
+        @if(!page.deletionWarning().isEmpty())
+          <p class="muted">Before you remove a subject: ${Words.name(page.deletionWarning())}.</p>
+          <label class="switch"><input type="checkbox" name="force" value="true"><span>Remove subjects even if that widens their access</span></label>
+        @endif
       </fieldset>
       <div class="fields">
         <label>Requests per second<input name="requestsPerSecond" value="${user.rateLimits().requestsPerSecond() == 0 ? "" : Long.toString(user.rateLimits().requestsPerSecond())}" placeholder="No limit"></label>
@@ -55,7 +58,7 @@
   @template.parts.dialog(id = "delete", title = "Delete user", action = Href.to("user-delete", "user", user.name(), "shown", UsersPage.stateOf(user)), submit = "Delete", kind = "destroy", content = @`
     <p>Its key, its logins and its shared links stop working within seconds. Its files stay.</p>
     @if(!page.deletionWarning().isEmpty())
-      <div class="banner bad" role="alert"><p>Before you delete it: ${Words.name(page.deletionWarning())}. Their earlier logins, sessions, links and webhooks stay ended.</p></div>
+      <div class="banner bad" role="alert"><p>Before you delete it: ${Words.name(page.deletionWarning())}.${user.suspended() ? " The logins, sessions, links and webhooks that the suspension has ended stay ended." : ""}</p></div>
       <input type="hidden" name="force" value="true">
     @endif
     @template.parts.confirmField(user.name())

@@ -4,6 +4,7 @@ import io.moorage.admin.control.RateLimits;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.InternalRequest;
+import io.moorage.api.security.LiftedRestrictions;
 import io.moorage.api.security.Principal;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessGrant;
@@ -82,6 +83,7 @@ public final class UsersApi {
                     InternalRequest.conditionOf(exchange, UserInfo.class).ifPresent(check -> check.accept(json(user)));
                     exchange.audit().setFormer(json(user));
                 });
+        change.subjects().ifPresent(kept -> checkWidensNothing(exchange, kept, Boolean.FALSE.equals(body.suspended())));
         change.subjects().ifPresent(kept -> saveSuspensions(exchange.pathParam("user"), kept));
         exchange.json(200, json(users.update(exchange.pathParam("user"), change)));
     }
@@ -100,11 +102,31 @@ public final class UsersApi {
 
     public void delete(HttpExchange exchange) {
         String name = exchange.pathParam("user");
+        checkWidensNothing(exchange, List.of(), false);
         saveSuspensions(name, List.of());
         if (!users.delete(name)) {
             throw Problem.notFound("there is no user '" + name + "'");
         }
         exchange.context().status(204);
+    }
+
+    /** Refuses to take subjects from a user if that lifts a suspension or a Deny, unless the request has force=true. */
+    private void checkWidensNothing(HttpExchange exchange, List<Users.Subject> kept, boolean endsSuspension) {
+        if (exchange.flag("force")) {
+            return;
+        }
+        List<UserInfo> all = users.all().stream().map(UsersApi::json).toList();
+        List<UserInfo.Subject> remaining = kept.stream().map(UsersApi::json).toList();
+        Optional<String> warning = users.byName(exchange.pathParam("user"))
+                .flatMap(user ->
+                        new LiftedRestrictions(exchange.authorizer(), all).find(json(user), remaining, endsSuspension));
+        if (warning.isPresent()) {
+            throw new Problem(
+                    409,
+                    "unsafe",
+                    "nothing was changed: " + warning.get()
+                            + "; keep the user as it is, or repeat with force=true (moorage user rm --force)");
+        }
     }
 
     /** Stores the suspensions of the people whom a user is about to lose. If that fails, the user must stay as it is. */
@@ -188,12 +210,14 @@ public final class UsersApi {
                 user.suspended(),
                 user.clusterRole().title(),
                 user.grants().stream().map(UsersApi::json).toList(),
-                user.subjects().stream()
-                        .map(subject -> new UserInfo.Subject(subject.kind().title(), subject.name()))
-                        .toList(),
+                user.subjects().stream().map(UsersApi::json).toList(),
                 RateLimitsBody.json(user.rateLimits()),
                 user.created(),
                 secret);
+    }
+
+    private static UserInfo.Subject json(Users.Subject subject) {
+        return new UserInfo.Subject(subject.kind().title(), subject.name());
     }
 
     private static UserInfo.Grant json(AccessGrant grant) {

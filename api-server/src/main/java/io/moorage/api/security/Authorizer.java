@@ -154,6 +154,15 @@ public final class Authorizer {
             return List.of();
         }
 
+        /**
+         * Whether a volume has a Deny that names one user and not another one, who has access to the volume.
+         *
+         * @param hasGrant whether a grant or a role gives the other user access
+         */
+        default boolean escapesDeny(String volume, String named, String other, boolean hasGrant) {
+            return false;
+        }
+
         /** Returns the volumes that have a policy or access control lists, sorted by name. */
         default List<String> volumesWithRules() {
             return List.of();
@@ -286,6 +295,17 @@ public final class Authorizer {
         return new Authorizer(Principal.ANONYMOUS, conditions, policies);
     }
 
+    /** Returns an authorizer for each user of a person who has several, and otherwise none. */
+    Stream<Authorizer> asEachOfSeveralUsers() {
+        return principal.users().stream()
+                .filter(user -> principal.users().size() > 1)
+                .map(user -> {
+                    Authorizer one = withoutDecisions();
+                    one.principal = principal.actingAs(List.of(user));
+                    return one;
+                });
+    }
+
     /** The decision that the audit log shows: the denial, or else the last one. */
     public Decision lastDecision() {
         return last;
@@ -383,6 +403,7 @@ public final class Authorizer {
         return askPolicy(
                         permission.action(),
                         each -> askForEachUser(policies::denyAll, each, permission.access(), scope))
+                .filter(decision -> !decision.allowed())
                 .isPresent();
     }
 
@@ -401,7 +422,11 @@ public final class Authorizer {
         Optional<Decision> denial = Optional.empty();
         for (boolean hasGrant : List.of(true, false)) {
             for (User user : byGrant.get(hasGrant)) {
-                Optional<Decision> decision = asked.decide(principal.actingAs(List.of(user)), shared, action, scope);
+                Principal one = principal.actingAs(List.of(user));
+                Optional<Decision> decision = asked.decide(one, shared, action, scope)
+                        .or(() -> hasGrant || needsGrants
+                                ? Optional.empty()
+                                : policies.decideByAcl(one, new Permission(action, needed), scope));
                 if (decision.isPresent() && !decision.get().allowed()) {
                     denial = decision;
                 } else if (hasGrant || (decision.isPresent() && !needsGrants)) {

@@ -7,13 +7,13 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.Table;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.rest.AccessKey;
+import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.Items;
 import io.moorage.sdk.model.RequestRates;
 import io.moorage.sdk.model.UserInfo;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -161,24 +161,22 @@ public final class UserCommands extends CliCommand.Group {
 
         @Option(
                 names = "--force",
-                description = "also if a person whom the suspended user keeps out could then sign in again")
+                description = "also if the user's suspension, or a Deny that names it, then stops binding a person")
         private boolean force;
 
         private record Result(String user, boolean deleted) {}
 
         @Override
         protected ExitCode run() throws IOException {
-            List<UserInfo> users = force ? List.of() : session.client().users().list();
-            Optional<String> warning = users.stream()
-                    .filter(user -> user.name().equals(name))
-                    .findFirst()
-                    .flatMap(user -> user.findDeletionWarning(users));
-            if (warning.isPresent()) {
-                throw Failure.of(
-                        ExitCode.CONFLICT,
-                        "nothing was deleted: " + warning.get() + "; keep the user, or delete it with --force");
+            try {
+                session.client().users().delete(name);
+            } catch (ApiException e) {
+                if (!force || !e.code().equals("unsafe")) {
+                    throw e;
+                }
+                // Servers of earlier releases refuse the parameter, so only this second request has it.
+                session.client().users().forceDelete(name);
             }
-            session.client().users().delete(name);
             session.printAnswer(new Result(name, true), "user " + name + " is deleted");
             return ExitCode.DONE;
         }

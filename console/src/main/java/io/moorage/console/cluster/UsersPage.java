@@ -7,6 +7,7 @@ import io.moorage.admin.control.RateLimits;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.InternalRequest;
+import io.moorage.api.security.LiftedRestrictions;
 import io.moorage.console.volumes.VolumeFacts;
 import io.moorage.console.volumes.VolumePage;
 import io.moorage.console.web.Href;
@@ -45,7 +46,7 @@ public final class UsersPage {
             UserInfo.@Nullable Verdict verdict,
             String verdictProblem) {}
 
-    /** One user. The warning is "" unless its deletion may let a person sign in again. */
+    /** One user. The warning is "" unless its deletion may widen the access of a person. */
     public record UserForm(
             UserInfo user, boolean isManaged, List<String> volumes, String deletionWarning, List<Finding> findings) {}
 
@@ -78,7 +79,9 @@ public final class UsersPage {
     public static void show(Visit visit) throws IOException {
         List<UserInfo> users = visit.api().items(PATH, UserInfo.class);
         UserInfo user = find(visit, users);
-        String warning = user.findDeletionWarning(users).orElse("");
+        String warning = new LiftedRestrictions(visit.exchange().authorizer(), users)
+                .find(user, List.of(), false)
+                .orElse("");
         List<Finding> findings = OverviewPage.findingsOf(visit, "StorageUser/" + user.name());
         visit.render("user", new UserForm(user, cluster(visit).managesUsers(), volumeNames(visit), warning, findings));
     }
@@ -138,7 +141,7 @@ public final class UsersPage {
             return Outcome.toApply(page(name), NOT_MANAGED, command);
         }
         InternalRequest request = visit.api()
-                .request("PATCH", path(name))
+                .request("PATCH", pathOfChange(visit, name))
                 .onlyIf(UserInfo.class, user -> ShownState.matches(visit, stateOf(user)));
         UserInfo.Changes changes = new UserInfo.Changes(
                 role,
@@ -179,7 +182,7 @@ public final class UsersPage {
         if (!cluster.managesUsers()) {
             return Outcome.toApply(page(name), NOT_MANAGED, kubectl(cluster, "delete", name));
         }
-        visit.api().send("DELETE", path(name));
+        visit.api().send("DELETE", pathOfChange(visit, name));
         String command = visit.fields().has("force") ? "moorage user rm --force" : "moorage user rm";
         return Outcome.done("users", "User " + name + " is deleted.", ShellLine.of(command, name));
     }
@@ -260,6 +263,11 @@ public final class UsersPage {
 
     private static String path(String user) {
         return PATH + "/" + PercentCoding.encode(user);
+    }
+
+    /** A form has the field force if it has shown the warning. Without it, the API refuses a change that widens access. */
+    private static String pathOfChange(Visit visit, String user) {
+        return path(user) + (visit.fields().has("force") ? "?force=true" : "");
     }
 
     private static String page(String user) {

@@ -110,6 +110,20 @@ public final class BucketPolicy {
                     || conditions.stream().anyMatch(PolicyCondition::namesUsers);
         }
 
+        /** Whether the statement can apply to a user, judged by the name alone. */
+        private boolean selects(String user) {
+            return principals.has(user, allows)
+                    && conditions.stream().allMatch(condition -> condition.canHoldFor(user));
+        }
+
+        /** Whether a variable makes the statement cover other keys or requests for each user. */
+        private boolean differsByUser() {
+            return (!resources.isNegated() && PolicyCondition.hasVariable(resources.patterns()))
+                    || conditions.stream()
+                            .anyMatch(condition ->
+                                    condition.namesUsers() && PolicyCondition.hasVariable(condition.values()));
+        }
+
         /** A condition that cannot be decided holds for Deny, and fails for Allow, unless the request asks for the best case. */
         private boolean appliesToUser(PolicyRequest request, String user) {
             return principals.has(user, allows)
@@ -232,6 +246,18 @@ public final class BucketPolicy {
                                 request,
                                 user -> statement.resources().hasSomeWith(bucket + "/" + prefix, user)
                                         || (isListing && statement.resources().has(bucket, user))));
+    }
+
+    /** Whether a Deny binds a person through one user, and would not bind them in the same way through another one. */
+    public boolean deniesOnly(String named, String other) {
+        return statements.stream()
+                .filter(statement -> !statement.allows() && statement.namesUsers() && statement.selects(named))
+                .anyMatch(statement -> statement.differsByUser() || !statement.selects(other));
+    }
+
+    /** Whether an Allow can apply to a user. */
+    public boolean mayAllow(String user) {
+        return statements.stream().anyMatch(statement -> statement.allows() && statement.selects(user));
     }
 
     /** Returns this policy without the statements that make it public (RestrictPublicBuckets). */

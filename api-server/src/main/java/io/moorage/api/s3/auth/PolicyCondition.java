@@ -131,8 +131,16 @@ record PolicyCondition(Operator operator, Quantifier quantifier, boolean ifExist
         return texts.stream().anyMatch(text -> VARIABLES.stream().anyMatch(text::contains));
     }
 
+    /** Whether the condition holds for some request of a user. Only a condition on the user's name rules that out. */
+    boolean canHoldFor(String user) {
+        return !PolicyRequest.USER_KEYS.contains(key) || holds(PolicyRequest.valuesOfUser(key, user), user);
+    }
+
     boolean holds(PolicyRequest request, String user) {
-        List<String> actual = request.values(key, user);
+        return holds(request.values(key, user), user);
+    }
+
+    private boolean holds(List<String> actual, String user) {
         if (operator == Operator.NULL) {
             return values.stream().anyMatch(absent -> Boolean.parseBoolean(absent) == actual.isEmpty());
         }

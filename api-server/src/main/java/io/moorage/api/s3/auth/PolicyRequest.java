@@ -150,8 +150,7 @@ public record PolicyRequest(
     /** Returns the values of a condition key in lower case; none if the request lacks it. The user is "" without credentials. */
     List<String> values(String key, String user) {
         if (USER_KEYS.contains(key)) {
-            String prefix = key.equals("aws:principalarn") ? "arn:aws:iam::" + ConditionKeys.ACCOUNT + ":user/" : "";
-            return user.isEmpty() ? List.of() : List.of(prefix + user);
+            return valuesOfUser(key, user);
         }
         if (key.startsWith(EXISTING_TAG)) {
             return objectTags.get().entrySet().stream()
@@ -166,6 +165,12 @@ public record PolicyRequest(
         return key.startsWith(REQUEST_TAG) || key.equals(REQUEST_TAG_KEYS)
                 ? List.of(value.split(TAG_SEPARATOR, -1))
                 : List.of(value);
+    }
+
+    /** Returns the values of one of the {@link #USER_KEYS}. */
+    static List<String> valuesOfUser(String key, String user) {
+        String prefix = key.equals("aws:principalarn") ? "arn:aws:iam::" + ConditionKeys.ACCOUNT + ":user/" : "";
+        return user.isEmpty() ? List.of() : List.of(prefix + user);
     }
 
     /** Returns the headers that have a condition key of their own, or tags. */

@@ -148,6 +148,7 @@ public final class PolicyReview {
             review.checkResources();
         }
         statement.conditions().forEach(review::checkCondition);
+        statement.conditions().forEach(condition -> review.checkDeniedUsers(condition, isUser));
         return review.findings;
     }
 
@@ -164,8 +165,28 @@ public final class PolicyReview {
                             + "' cannot be a user, whose name has lower-case letters, digits, '-' and '.'; write "
                             + (lower.matches(NAME) ? "'" + lower + "'" : "a name that `moorage user ls` shows"));
         } else if (!isUser.test(user)) {
-            add(false, "the principal '" + user + "' is no user; create the user, or correct the name");
+            addMissingUser("the principal", user, !statement.principals().isNegated());
         }
+    }
+
+    /** Finds the users that a Deny selects by a condition, and that do not exist. */
+    private void checkDeniedUsers(PolicyCondition condition, Predicate<String> isUser) {
+        if (!statement.allows() && condition.namesUsers() && PolicyRequest.USER_KEYS.contains(condition.key())) {
+            condition.values().stream()
+                    .map(value -> value.replaceFirst("^arn:.*:user/", ""))
+                    .filter(user -> user.matches(NAME) && !isUser.test(user))
+                    .forEach(user -> addMissingUser(condition.key(), user, true));
+        }
+    }
+
+    private void addMissingUser(String place, String user, boolean isSelected) {
+        add(
+                false,
+                place + " '" + user + "' is no user"
+                        + (isSelected && !statement.allows()
+                                ? ", so this Deny does not bind the people whom a deleted user of that name listed"
+                                : "")
+                        + "; create the user, or correct the name");
     }
 
     private void checkResources() {

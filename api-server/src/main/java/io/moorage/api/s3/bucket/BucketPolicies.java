@@ -145,6 +145,20 @@ public final class BucketPolicies implements Policies {
     }
 
     @Override
+    public boolean escapesDeny(String volume, String named, String other, boolean hasGrant) {
+        try {
+            Optional<Bucket> bucket = registry.find(volume);
+            return bucket.flatMap(Bucket::policy)
+                    .filter(policy -> hasGrant || bucket.orElseThrow().acls().isPresent() || policy.mayAllow(other))
+                    .filter(policy -> policy.deniesOnly(named, other))
+                    .isPresent();
+        } catch (S3Exception e) {
+            // A policy that is not valid denies everything to all users.
+            return false;
+        }
+    }
+
+    @Override
     public List<String> volumesWithRules() {
         return registry.all().stream()
                 .filter(bucket -> bucket.hasPolicy() || bucket.acls().isPresent())

@@ -23,6 +23,8 @@ class PolicyReviewTest {
             ann             | 's3:*'                           | b/        | | true  | neither the bucket nor
             ann             | 's3:*'                           | b//2026/* | | false | needless '/'
             * | 's3:*'         | b/* | 'StringEquals': {'aws:username': 'Ann'}               | true  | in lower case
+            * | 's3:*'         | b/* | 'StringEquals': {'aws:username': 'anne'}              | false | does not bind
+            * | 's3:*'         | b/* | 'StringEquals': {'aws:username': 'ann'}               | false |
             * | 's3:*'         | b/* | 'StringNotEquals': {'aws:username': ['ann', 'Bob']}   | false | 'Bob'
             * | 's3:*'         | b/* | 'ArnLike': {'aws:PrincipalArn': 'arn:*:user/Ann'}     | true  | in lower case
             * | 's3:*'         | b/* | 'StringEquals': {'aws:SourceIp': '192.0.2.0/24'}      | true  | IpAddress
