@@ -115,8 +115,10 @@ class HiddenFoldersTest {
                     new RestClient(url).send("POST", path + "/batch", "{\"files\": [" + files + "]}"), 200);
         }
         admin.write(volume + ":big/visible", "x");
-        RestClient member = new RestClient(url, TestUsers.basic(addUser(volume)));
+        AccessKey key = addUser(volume);
+        RestClient member = new RestClient(url, TestUsers.basic(key));
         String listing = path + "/files?omitDenied=true&limit=10&prefix=";
+        enableVersioning();
 
         setPolicy(statement("Deny", "*", "/big/*", ""));
         assertThat(RestClient.text(member.send("GET", listing, null)))
@@ -126,11 +128,46 @@ class HiddenFoldersTest {
         assertThat(RestClient.text(member.send("GET", listing + "big/", null)))
                 .contains("big/visible", "\"truncated\":false")
                 .doesNotContain("log-");
+        assertThat(page(ConsoleAccessTest.signIn(key), "GET", "files", "big/&deleted=true", "")
+                        .body())
+                .contains("big/visible")
+                .doesNotContain("log-");
         setPolicy(statement("Deny", "*", "/*.key", ""));
         assertThat(RestClient.text(member.send("GET", listing + "big/", null)))
                 .contains("list a longer prefix")
                 .doesNotContain("log-");
         RestClient.assertStatus(member.send("GET", listing + "&recursive=true", null), 400);
+    }
+
+    private void enableVersioning() {
+        try (S3Client s3 = S3Clients.of(TestUsers.ADMIN, S3Fixture.endpoint()).build()) {
+            s3.putBucketVersioning(put -> put.bucket(volume).versioningConfiguration(state -> state.status("Enabled")));
+        }
+    }
+
+    @Test
+    void noAnswerAboutVersionsNamesADeniedFile() throws Exception {
+        enableVersioning();
+        String path = "/storage/volumes/" + volume;
+        for (String file : List.of("team/hr/pay", "team/open/menu")) {
+            admin.write(volume + ":" + file, "x");
+            new RestClient(url).send("DELETE", path + "/files/" + file, null);
+        }
+        AccessKey key = S3Fixture.users()
+                .add(user, ClusterRole.NONE, List.of(new AccessGrant(volume, "", AccessGrant.Access.ADMIN)), List.of());
+        Login login = ConsoleAccessTest.signIn(key);
+        RestClient member = new RestClient(url, TestUsers.basic(key));
+        RestClient.assertStatus(member.send("GET", path + "/unlocked", null), 200);
+        setPolicy(statement("Deny", "*", "/team/hr/*", ""));
+
+        RestClient.assertStatus(member.send("GET", path + "/unlocked", null), 403);
+        assertThat(page(login, "POST", "selection-restore", "", "deletedItem=team/")
+                        .body())
+                .contains("nothing was restored")
+                .doesNotContain("hr/pay");
+        assertThat(page(login, "POST", "selection-restore", "team/", "deletedItem=open/")
+                        .statusCode())
+                .isEqualTo(200);
     }
 
     @Test

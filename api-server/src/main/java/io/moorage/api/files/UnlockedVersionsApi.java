@@ -33,7 +33,8 @@ public final class UnlockedVersionsApi {
     public void list(HttpExchange exchange) throws IOException {
         String volume = exchange.pathParam("volume");
         exchange.authorizer().check(Permission.MANAGE, Scope.below(volume, ""));
-        exchange.authorizer().checkNotDenied("s3:ListBucketVersions", Scope.bucket(volume, ""));
+        exchange.authorizer().checkNotDenied("s3:ListBucketVersions", Scope.below(volume, ""));
+        exchange.authorizer().checkNotDenied(Permission.LIST.action(), Scope.below(volume, ""));
         ListVersionsResponse page = volumes.volumes()
                 .stores()
                 .apply(volumes.findVisible(exchange, volume))

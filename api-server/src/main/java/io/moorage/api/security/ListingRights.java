@@ -1,9 +1,13 @@
 package io.moorage.api.security;
 
 import com.google.common.base.Suppliers;
+import com.google.common.base.Utf8;
+import io.moorage.api.errors.Problem;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
+import io.moorage.protocol.StoreLimits;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
@@ -16,7 +20,11 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class ListingRights {
+    /** Bounds the reads for one page with names that are denied one by one, such as by their endings. */
+    public static final int MAX_READS = 10;
+
     private static final int MAX_PAGE = 1000;
+    private static final String LAST_CHARACTER = Character.toString(Character.MAX_CODE_POINT);
 
     private final Authorizer authorizer;
     private final String volume;
@@ -57,7 +65,7 @@ public final class ListingRights {
         return Scope.bucket(volume, directory).inListing(directory, "/", MAX_PAGE);
     }
 
-    /** Checks a listing that shows every key with a prefix. Throws a {@link io.moorage.api.errors.Problem} with the status 403. */
+    /** Checks a listing that shows every key with a prefix. Throws a {@link Problem} with the status 403. */
     public void checkWhole(String prefix) {
         check(prefix, !hasGrantForAll(prefix) && isListedByS3(prefix) && !deniesSome(prefix));
     }
@@ -93,19 +101,51 @@ public final class ListingRights {
 
     /** Whether a Deny covers the name of a file in the listing of a prefix. */
     public boolean hidesFile(String prefix, String key) {
-        return authorizer.isDeniedForAll(Permission.LIST, Scope.key(volume, key).inListing(prefix, delimiter, limit));
+        Scope file = Scope.key(volume, key).inListing(prefix, delimiter, limit);
+        return isDenied(prefix, asked -> asked.isDeniedForAll(Permission.LIST, file));
     }
 
     /** Whether a Deny could cover a name in the listing of a prefix. */
     public boolean deniesSome(String prefix) {
-        return authorizer.isForbidden(
-                Permission.LIST, Scope.below(volume, prefix).inListing(prefix, delimiter, limit));
+        Scope names = Scope.below(volume, prefix).inListing(prefix, delimiter, limit);
+        return isDenied(prefix, asked -> asked.isForbidden(Permission.LIST, names));
     }
 
     /** Whether a Deny covers all names with a beginning in the listing of a prefix. */
     public boolean deniesAll(String prefix, String beginning) {
-        return authorizer.isDeniedForAll(
-                Permission.LIST, Scope.below(volume, beginning).inListing(prefix, delimiter, limit));
+        Scope names = Scope.below(volume, beginning).inListing(prefix, delimiter, limit);
+        return isDenied(prefix, asked -> asked.isDeniedForAll(Permission.LIST, names));
+    }
+
+    /** A Deny hides nothing from a person if it exempts one of their users, and S3 lists the prefix for that user. */
+    private boolean isDenied(String prefix, Predicate<Authorizer> denies) {
+        return denies.test(authorizer)
+                && authorizer
+                        .asEachOfSeveralUsers()
+                        .noneMatch(one -> !denies.test(one) && one.allows(Permission.LIST, inS3(prefix)));
+    }
+
+    /** Returns a position behind the names that are denied for beginning as this one does; the name itself if there are none. */
+    public String endOfDeniedRun(String prefix, String name) {
+        for (int end = prefix.length(); end < name.length(); end = name.offsetByCodePoints(end, 1)) {
+            String beginning = name.substring(0, end);
+            if (deniesAll(prefix, beginning)) {
+                String position = beginning + LAST_CHARACTER;
+                return Utf8.encodedLength(position) <= StoreLimits.MAX_KEY_BYTES
+                                && StoreLimits.KEY_ORDER.compare(position, name) > 0
+                        ? position
+                        : name;
+            }
+        }
+        return name;
+    }
+
+    /** Returns the refusal of a page that has no visible name with which the next page could continue. */
+    public Problem tooManyDenied(String prefix) {
+        return Problem.forbidden(
+                "policy of volume " + volume,
+                "the policy of volume " + volume + " denies the next several thousand names in '" + prefix
+                        + "'; list a longer prefix");
     }
 
     private boolean hasGrantForAll(String prefix) {

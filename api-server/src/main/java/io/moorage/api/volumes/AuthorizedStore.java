@@ -237,7 +237,7 @@ final class AuthorizedStore implements FileOperations {
     public VolumeStore.UnreadableEntries unreadable(String startAfter) {
         VolumeStore.UnreadableEntries page = allowedBelow(Permission.LIST, "").unreadable(startAfter);
         if (!page.kept().isEmpty()) {
-            authorizer.checkNotDenied("s3:ListBucketVersions", Scope.bucket(volume, ""));
+            authorizer.checkNotDenied("s3:ListBucketVersions", Scope.below(volume, ""));
         }
         return page;
     }

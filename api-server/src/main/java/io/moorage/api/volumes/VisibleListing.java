@@ -1,7 +1,5 @@
 package io.moorage.api.volumes;
 
-import com.google.common.base.Utf8;
-import io.moorage.api.errors.Problem;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.ListingRights;
 import io.moorage.client.CallOptions;
@@ -20,11 +18,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class VisibleListing {
-    /** Bounds the work for names that are denied one by one, such as by their endings. */
-    private static final int MAX_READS = 10;
-
     private static final int ROWS_OF_A_READ = 1000;
-    private static final String LAST_CHARACTER = Character.toString(Character.MAX_CODE_POINT);
 
     private final Authorizer authorizer;
     private final String volume;
@@ -42,7 +36,7 @@ public final class VisibleListing {
         return hasOmitted;
     }
 
-    /** Lists a page. Throws a {@link Problem} with the status 403 if the sender may not browse the prefix. */
+    /** Lists a page. Throws a {@link io.moorage.api.errors.Problem} with the status 403 if the sender may not browse the prefix. */
     public ListResponse list(String prefix, String delimiter, String startAfter, int limit, CallOptions call) {
         ListingRights rights = new ListingRights(authorizer, volume, delimiter, limit);
         rights.checkVisible(prefix);
@@ -51,7 +45,7 @@ public final class VisibleListing {
         TreeMap<String, Optional<Entry>> shown = new TreeMap<>(StoreLimits.KEY_ORDER);
         String after = startAfter;
         boolean hasMore = true;
-        for (int reads = 0; hasMore && shown.size() < limit && reads < MAX_READS; reads++) {
+        for (int reads = 0; hasMore && shown.size() < limit && reads < ListingRights.MAX_READS; reads++) {
             ListResponse read = store.listChecked(prefix, delimiter, after, reads == 0 ? limit : ROWS_OF_A_READ, call);
             int expected = shown.size() + read.getEntriesCount() + read.getCommonPrefixesCount();
             read.getEntriesList().stream()
@@ -64,15 +58,12 @@ public final class VisibleListing {
             hasMore = read.getTruncated();
             after = read.getNextStartAfter();
             if (hasMore && mayHideFiles && !shown.containsKey(after)) {
-                after = endOfDeniedRun(rights, prefix, after);
+                after = rights.endOfDeniedRun(prefix, after);
             }
         }
         if (hasMore && shown.isEmpty() && hasOmitted) {
             // The only possible continuation would be a denied name.
-            throw Problem.forbidden(
-                    "policy of volume " + volume,
-                    "the policy of volume " + volume + " denies the next several thousand names in '" + prefix
-                            + "'; list a longer prefix");
+            throw rights.tooManyDenied(prefix);
         }
         ListResponse.Builder page = ListResponse.newBuilder().setTruncated(hasMore || shown.size() > limit);
         while (shown.size() > limit) {
@@ -81,20 +72,5 @@ public final class VisibleListing {
         shown.forEach((name, entry) -> entry.ifPresentOrElse(page::addEntries, () -> page.addCommonPrefixes(name)));
         return page.setNextStartAfter(!page.getTruncated() ? "" : shown.isEmpty() ? after : shown.lastKey())
                 .build();
-    }
-
-    /** Returns a position behind the names that are denied for beginning as this one does; the name itself if there are none. */
-    private static String endOfDeniedRun(ListingRights rights, String prefix, String name) {
-        for (int end = prefix.length(); end < name.length(); end = name.offsetByCodePoints(end, 1)) {
-            String beginning = name.substring(0, end);
-            if (rights.deniesAll(prefix, beginning)) {
-                String position = beginning + LAST_CHARACTER;
-                return Utf8.encodedLength(position) <= StoreLimits.MAX_KEY_BYTES
-                                && StoreLimits.KEY_ORDER.compare(position, name) > 0
-                        ? position
-                        : name;
-            }
-        }
-        return name;
     }
 }

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -124,7 +125,7 @@ public record FilesPage(
                 page.offersDeleted(visit) && visit.param("deleted").equals("true") ? page.withDeleted(visit) : page);
     }
 
-    private static ListingRights rights(Visit visit, FileAddress directory) {
+    static ListingRights rights(Visit visit, FileAddress directory) {
         Authorizer authorizer = visit.exchange().authorizer();
         return new ListingRights(
                 directory.isPresent() ? authorizer : authorizer.forEarlierStates(), directory.volume(), "/", PAGE_SIZE);
@@ -144,33 +145,40 @@ public record FilesPage(
 
     /** Adds the deleted files and directories. The page ends where the first of the two listings ends, so that it skips no key. */
     private FilesPage withDeleted(Visit visit) throws IOException {
-        ListedVersions listing = ListedVersions.get(
-                visit,
-                directory.withPath(directory.path() + filter),
-                ListedVersions.MAX_SIZE,
-                "delimiter",
-                "/",
-                "key-marker",
-                visit.param("after"));
-        TreeMap<String, FileRow> byKey = new TreeMap<>(KEY_ORDER);
-        listing.directories()
-                .forEach(path -> byKey.put(path, row(directory, path, 0, null).asDeleted()));
-        for (VersionRow version : listing.versions()) {
-            if (version.isLatest() && version.isDeletion() && !version.key().equals(directory.path())) {
-                byKey.put(
-                        version.key(),
-                        row(directory, version.key(), 0, version.modifiedAt()).asDeleted());
-            }
-        }
-        // S3 also lists the names that a Deny hides.
+        String prefix = directory.path() + filter;
+        // S3 also lists the names that a Deny hides, and may end its page with one.
         ListingRights rights = rights(visit, directory);
-        boolean omitsDeleted = byKey.keySet()
-                .removeIf(key ->
-                        key.endsWith("/") ? rights.hidesFolder(key) : rights.hidesFile(directory.path() + filter, key));
+        Predicate<String> isHidden = key -> key.endsWith("/") && !key.equals(directory.path())
+                ? rights.hidesFolder(key)
+                : rights.hidesFile(prefix, key);
+        TreeMap<String, FileRow> byKey = new TreeMap<>(KEY_ORDER);
+        String after = visit.param("after");
+        String lastVisible = "";
+        for (int reads = 1; ; reads++) {
+            ListedVersions listing = ListedVersions.get(
+                    visit, directory.withPath(prefix), ListedVersions.MAX_SIZE, "delimiter", "/", "key-marker", after);
+            addDeleted(listing, byKey);
+            if (listing.nextKey().isEmpty()) {
+                break;
+            }
+            lastVisible = listing.names()
+                    .sorted(KEY_ORDER.reversed())
+                    .filter(isHidden.negate())
+                    .findFirst()
+                    .orElse("");
+            if (!lastVisible.isEmpty()) {
+                break;
+            }
+            if (reads == ListingRights.MAX_READS) {
+                throw rights.tooManyDenied(prefix);
+            }
+            after = rights.endOfDeniedRun(prefix, listing.nextKey());
+        }
+        boolean omitsDeleted = byKey.keySet().removeIf(isHidden);
         rows.forEach(row -> byKey.put(row.address().path(), row));
         String lastThatFits =
                 byKey.size() > PAGE_SIZE ? List.copyOf(byKey.keySet()).get(PAGE_SIZE - 1) : "";
-        String end = Stream.of(next, listing.nextKey(), lastThatFits)
+        String end = Stream.of(next, lastVisible, lastThatFits)
                 .filter(key -> !key.isEmpty())
                 .min(KEY_ORDER)
                 .orElse("");
@@ -180,6 +188,18 @@ public record FilesPage(
                 .toList();
         return new FilesPage(
                 volume, directory, filter, directoriesFirst, isFirst, end, false, true, hasOmitted || omitsDeleted);
+    }
+
+    private void addDeleted(ListedVersions listing, Map<String, FileRow> byKey) {
+        listing.directories()
+                .forEach(path -> byKey.put(path, row(directory, path, 0, null).asDeleted()));
+        for (VersionRow version : listing.versions()) {
+            if (version.isLatest() && version.isDeletion() && !version.key().equals(directory.path())) {
+                byKey.put(
+                        version.key(),
+                        row(directory, version.key(), 0, version.modifiedAt()).asDeleted());
+            }
+        }
     }
 
     /** Answers with a list of volumes if the request names none. */

@@ -7,6 +7,7 @@ import io.moorage.protocol.PercentCoding;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.w3c.dom.Element;
 import org.w3c.dom.Node;
@@ -56,6 +57,11 @@ public record ListedVersions(List<VersionRow> versions, List<String> directories
         return get(visit, file, limit).versions.stream()
                 .filter(version -> version.key.equals(file.path()))
                 .toList();
+    }
+
+    /** Returns the keys and the directories of this page. */
+    Stream<String> names() {
+        return Stream.concat(versions.stream().map(VersionRow::key).distinct(), directories.stream());
     }
 
     private static String key(Element parent, String name) {

@@ -1,6 +1,7 @@
 package io.moorage.console.files;
 
 import io.moorage.api.errors.Problem;
+import io.moorage.api.security.ListingRights;
 import io.moorage.console.web.Outcome;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
@@ -77,7 +78,7 @@ public record Selection(FileAddress directory, List<FileAddress> items) {
     /**
      * Replaces each folder by the deleted entries below it. A folder without any stays, so that the outcome names it.
      *
-     * @throws Problem 400 if the folders are too large
+     * @throws Problem 400 if the folders are too large; 403 if a Deny hides one of these entries
      */
     private Selection withFilesOfFolders(Visit visit) throws IOException {
         List<FileAddress> files = new ArrayList<>();
@@ -97,6 +98,16 @@ public record Selection(FileAddress directory, List<FileAddress> items) {
                         .filter(version -> version.isLatest() && version.isDeletion())
                         .forEach(version -> files.add(item.withPath(version.key())));
                 after = page.nextKey();
+            }
+            // S3 also lists the names that a Deny hides, and the outcome would name each file that fails.
+            ListingRights rights = FilesPage.rights(visit, item);
+            if (files.subList(before, files.size()).stream()
+                    .anyMatch(file -> rights.hidesFile(item.path(), file.path()))) {
+                throw new Problem(
+                        403,
+                        "forbidden",
+                        "nothing was restored, because the policy denies some files in " + Words.name(item.path())
+                                + "; open the folder and restore its other parts");
             }
             if (files.size() == before) {
                 files.add(item);
