@@ -38,6 +38,8 @@ import org.slf4j.LoggerFactory;
  * <p>The end of a suspension is stored too. That covers a sign-in during the suspension, at a server that had read the record but had not
  * seen the user yet.
  *
+ * <p>One more record marks the origin of the others. If the volume is lost, that record is stored anew, which ends all earlier sign-ins.
+ *
  * <p>A record is cached for 2 s. Without a leader any replica answers, and without a replica the record that this server has last seen.
  * Thread-safe.
  */
@@ -50,6 +52,9 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
     private static final Duration READ_DEADLINE = Duration.ofSeconds(1);
     private static final long RETRY_MS = 1000;
     private static final int MAX_WRITES = 10;
+
+    /** Is stored like a suspension, under a name that no person can have. Its position is the {@link #origin}. */
+    private static final Suspension ORIGIN = new Suspension("system:origin", "", "", 0);
 
     record Entry(Suspension suspension, long position) {}
 
@@ -195,6 +200,13 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
     }
 
     @Override
+    public long origin() {
+        // The first read finds that the record is missing, and the next call stores it before it reads.
+        read(ORIGIN.person());
+        return position(ORIGIN.person());
+    }
+
+    @Override
     public List<Suspension> since(String person, long position) {
         trySave(person);
         // A save fills the cache before it empties this map, so this order of reading misses nothing.
@@ -229,6 +241,9 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
             try {
                 History history =
                         reader.get(nameOf(person)).map(Versioned::value).orElse(History.EMPTY);
+                if (history.position() == 0 && person.equals(ORIGIN.person())) {
+                    add(ORIGIN);
+                }
                 return remember(person, Optional.of(history));
             } catch (MoorageException e) {
                 if (reader.equals(ofLeader)) {

@@ -24,6 +24,7 @@ import org.jspecify.annotations.NullMarked;
  * @param users the incarnations of the users that were signed in
  * @param ownUsers those of them that listed the person by name
  * @param suspensionsSeen the person's position in {@link io.moorage.api.security.token.PastSuspensions} at the sign-in
+ * @param suspensionsOrigin the origin of that history; not positive if it is not known
  */
 @NullMarked
 public record SignIn(
@@ -34,7 +35,8 @@ public record SignIn(
         String trust,
         List<String> users,
         List<String> ownUsers,
-        long suspensionsSeen) {
+        long suspensionsSeen,
+        long suspensionsOrigin) {
     public static final SignIn NONE = ofKeyId("", List.of());
 
     public SignIn {
@@ -46,7 +48,7 @@ public record SignIn(
     /** For a sign-in without users that list the person by name. */
     public SignIn(
             String name, String issuer, String secretDigest, List<Subject> subjects, String trust, List<String> users) {
-        this(name, issuer, secretDigest, subjects, trust, users, List.of(), 0);
+        this(name, issuer, secretDigest, subjects, trust, users, List.of(), 0, 0);
     }
 
     public static SignIn of(AccessKey key) {

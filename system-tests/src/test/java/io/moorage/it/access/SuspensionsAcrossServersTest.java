@@ -5,13 +5,21 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.moorage.api.cluster.SuspensionRecords;
+import io.moorage.api.security.SignIn;
 import io.moorage.api.security.token.PastSuspensions;
+import io.moorage.api.security.token.SignIns;
+import io.moorage.api.security.token.TokenVerifier.Identity;
+import io.moorage.api.users.Users.ClusterRole;
+import io.moorage.api.users.Users.Subject;
 import io.moorage.api.users.Users.Suspension;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.client.MoorageException;
 import io.moorage.it.S3Fixture;
+import io.moorage.it.TestUsers;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.AfterEach;
@@ -29,6 +37,9 @@ class SuspensionsAcrossServersTest {
     private final SuspensionRecords second = startServer();
     private volatile boolean isDown;
 
+    /** Takes the place of the volume system unless it is "". */
+    private volatile String replacement = "";
+
     private SuspensionRecords startServer() {
         return new SuspensionRecords(new VolumeAccess(
                 S3Fixture.plane(),
@@ -36,7 +47,7 @@ class SuspensionsAcrossServersTest {
                     if (isDown) {
                         throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, "no replica answers");
                     }
-                    return S3Fixture.client().store(volume);
+                    return S3Fixture.client().store(replacement.isEmpty() ? volume : S3Fixture.plane().resolve(replacement).orElseThrow());
                 },
                 S3Fixture.client()::kv));
     }
@@ -87,6 +98,26 @@ class SuspensionsAcrossServersTest {
 
         isDown = false;
         awaitAtSecond(during, end);
+    }
+
+    @Test
+    void aLostSystemVolumeEndsTheSignInsWhoseSuspensionsItMayHaveHeld() throws Exception {
+        TestUsers users = new TestUsers();
+        List<Subject> groups = List.of(new Subject(Subject.Kind.GROUP, "staff"));
+        users.add("staff", ClusterRole.NONE, List.of(), groups);
+        Identity identity = new Identity(person, "", groups, Instant.MAX, "", "");
+        SignIn earlier = new SignIns(users, List::of, first).begin(identity).signIn();
+        assertThat(new SignIns(users, List::of, second).resume(earlier).name()).isEqualTo("staff");
+
+        S3Fixture.volume("empty-system");
+        replacement = "empty-system";
+        try (SuspensionRecords restarted = startServer()) {
+            SignIns signIns = new SignIns(users, List::of, restarted);
+            assertThatThrownBy(() -> signIns.resume(earlier)).hasMessageContaining("sign in again");
+            SignIn later = signIns.begin(identity).signIn();
+            assertThat(signIns.resume(later).name()).isEqualTo("staff");
+            await().atMost(Duration.ofSeconds(60)).until(() -> first.origin() == later.suspensionsOrigin());
+        }
     }
 
     @Test

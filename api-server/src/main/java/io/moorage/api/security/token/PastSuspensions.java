@@ -31,6 +31,14 @@ public interface PastSuspensions {
     long position(String person);
 
     /**
+     * Returns a number that changes if all histories are lost: 0 if there is none yet, or {@link #UNKNOWN}. A sign-in keeps it, because its
+     * position means nothing in histories that have begun anew.
+     */
+    default long origin() {
+        return 0;
+    }
+
+    /**
      * Returns the suspensions after a position.
      *
      * @throws MoorageException UNAVAILABLE if the history cannot be read, unless the position is {@link #UNKNOWN}

@@ -186,15 +186,17 @@ public final class SignIns {
                                     : ""));
         }
         long suspensionsSeen = signIn.suspensionsSeen();
+        long origin = signIn.suspensionsOrigin();
         if (!isServiceAccount(signIn)) {
             if (isResumed) {
                 checkSuspensionsAreLifted(signIn, own);
             } else {
+                origin = suspensions.origin();
                 suspensionsSeen = suspensions.position(signIn.name());
             }
         }
         return Principal.of(
-                knowsUsers ? signIn : withUsers(signIn, acting, listing, own, suspensionsSeen),
+                knowsUsers ? signIn : withUsers(signIn, acting, listing, own, suspensionsSeen, origin),
                 "token of " + signIn.name() + " by " + signIn.issuer(),
                 acting,
                 listing);
@@ -202,6 +204,13 @@ public final class SignIns {
 
     /** Only the user that has suspended a person can lift that suspension, and only while it lists the person. */
     private void checkSuspensionsAreLifted(SignIn signIn, List<User> own) throws InvalidTokenException {
+        long origin = signIn.suspensionsOrigin() > 0 ? suspensions.origin() : PastSuspensions.UNKNOWN;
+        if (origin != PastSuspensions.UNKNOWN && origin != signIn.suspensionsOrigin()) {
+            throw InvalidTokenException.refused(
+                    signIn,
+                    "the volume 'system' has lost the record of suspensions since '" + signIn.name()
+                            + "' signed in; sign in again");
+        }
         if (!suspensions.since(signIn.name(), signIn.suspensionsSeen()).stream()
                 .map(Users.Suspension::incarnation)
                 .allMatch(incarnations(own)::contains)) {
@@ -214,7 +223,7 @@ public final class SignIns {
 
     /** Keeps the listed subjects. Keeps the other groups too if they fit, so that a Deny for a later user of one binds the person. */
     private static SignIn withUsers(
-            SignIn signIn, List<User> acting, List<User> listing, List<User> own, long suspensionsSeen) {
+            SignIn signIn, List<User> acting, List<User> listing, List<User> own, long suspensionsSeen, long origin) {
         List<Subject> groups = signIn.subjects().stream()
                 .filter(subject -> subject.kind() == Subject.Kind.GROUP)
                 .toList();
@@ -234,7 +243,8 @@ public final class SignIns {
                 signIn.trust(),
                 incarnations(acting),
                 incarnations(own),
-                suspensionsSeen);
+                suspensionsSeen,
+                origin);
     }
 
     private static List<String> incarnations(List<User> some) {
