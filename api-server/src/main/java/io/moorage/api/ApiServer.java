@@ -203,6 +203,7 @@ public final class ApiServer implements AutoCloseable {
         IssuerSymptoms issuers = new IssuerSymptoms(tokens, users);
         Supplier<List<Symptom>> own = () -> ownSymptoms(issuers, sessions);
         sharedSymptoms = new ServerSymptoms(volumes, own, InstantSource.system());
+        WebhookSymptoms ofWebhooks = new WebhookSymptoms(volumes, webhookRights, InstantSource.system());
         HealthSurvey survey = new HealthSurvey(
                 plane,
                 resources,
@@ -211,7 +212,8 @@ public final class ApiServer implements AutoCloseable {
                 new HealthSurvey.ServerSources(
                         own,
                         sharedSymptoms::ofOthers,
-                        new WebhookSymptoms(volumes, webhookRights, InstantSource.system())::find,
+                        ofWebhooks::find,
+                        ofWebhooks::isOwn,
                         new RuleSymptoms(users, policies)),
                 InstantSource.system());
         findings = new FindingMetrics(plane, survey, registry);

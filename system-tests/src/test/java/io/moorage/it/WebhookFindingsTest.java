@@ -5,14 +5,18 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.protobuf.ByteString;
 import com.sun.net.httpserver.HttpServer;
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.api.ApiServer;
+import io.moorage.api.feed.NotificationRule;
+import io.moorage.api.feed.Notifications;
 import io.moorage.api.feed.WebhookRights;
 import io.moorage.api.feed.WebhookSymptoms;
 import io.moorage.api.findings.ServerSymptoms;
 import io.moorage.api.security.Authorizer.Policies;
+import io.moorage.api.security.Principal;
 import io.moorage.api.security.token.SignIns;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
@@ -21,6 +25,7 @@ import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
+import io.moorage.client.kv.Kv.KvPutOptions;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.testkit.DiskDamage;
 import java.io.BufferedReader;
@@ -43,6 +48,8 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
@@ -68,6 +75,11 @@ class WebhookFindingsTest {
     private final Set<String> refusing = ConcurrentHashMap.newKeySet();
     private final Set<String> waiting = ConcurrentHashMap.newKeySet();
     private volatile Duration ahead = Duration.ZERO;
+
+    /** Each reading of the survey's clock advances it by this much. */
+    private volatile Duration tick = Duration.ZERO;
+
+    private final AtomicReference<Duration> ticked = new AtomicReference<>(Duration.ZERO);
     private HttpServer receiver;
     private RestCluster cluster;
     private RestClient rest;
@@ -99,7 +111,19 @@ class WebhookFindingsTest {
     }
 
     private Instant now() {
-        return Instant.now().plus(ahead);
+        return Instant.now().plus(ahead).plus(ticked.accumulateAndGet(tick, Duration::plus));
+    }
+
+    private void notifyAbout(String... prefixes) throws Exception {
+        String target = """
+                {"url": "http://127.0.0.1:%d/?app", "secret": "a secret of some length"}""".formatted(receiver.getAddress().getPort());
+        assertThat(rest.send("PUT", "/storage/notification-targets/app", target).statusCode())
+                .isLessThan(300);
+        List<NotificationRule> rules = Stream.of(prefixes)
+                .map(prefix -> new NotificationRule(
+                        prefix, "Queue", NotificationRule.ARN_PREFIX + "app", List.of("s3:ObjectCreated:*"), prefix, ""))
+                .toList();
+        new Notifications(volumes).replace("v", rules, Principal.ofKey(TestUsers.ADMIN.user(), TestUsers.ADMIN.id()));
     }
 
     private void createWebhook(String name, int port) throws Exception {
@@ -219,12 +243,26 @@ class WebhookFindingsTest {
     void aBacklogIsAFindingAlsoIfNoServerTriesToDeliverIt() throws Exception {
         createWebhook("ann", receiver.getAddress().getPort());
         createWebhook("idle", receiver.getAddress().getPort());
+        notifyAbout("x/", "y/");
         cluster.server.close();
+        // The first page of the notification has only other prefixes.
+        for (int other = 0; other < 101; other++) {
+            volumes.keys("v").put("other/" + other, ByteString.EMPTY, KvPutOptions.DEFAULT, CallOptions.DEFAULT);
+        }
+        volumes.keys("v").put("x/a", ByteString.EMPTY, KvPutOptions.DEFAULT, CallOptions.DEFAULT);
         PutOptions file = new PutOptions("ann/a", "", List.of(), Precondition.getDefaultInstance(), List::of);
         volumes.store("v").put(file, new ByteArrayInputStream(new byte[1]), 1, CallOptions.DEFAULT);
         assertThat(found()).isEmpty();
         ahead = Duration.ofDays(3);
-        eventually("the finding", () -> assertThat(found()).containsExactly("Webhook/v/ann WebhookFailing"));
+        eventually("the finding", () -> assertThat(found())
+                .hasSize(2)
+                .contains("Webhook/v/ann WebhookFailing")
+                .allMatch(each -> each.endsWith(" WebhookFailing") && !each.contains("idle")));
+
+        // With this clock, a survey has no time to read a feed, and its earlier verdicts are too old.
+        tick = Duration.ofMinutes(10);
+        assertThat(found()).hasSize(3).allMatch(each -> each.endsWith(" StateUnknown"));
+        tick = Duration.ZERO;
 
         ApiServer next = RestCluster.server(cluster.plane, cluster.client, cluster.users, RestCluster.LIMITS);
         try {
@@ -254,6 +292,43 @@ class WebhookFindingsTest {
                         .containsExactly("Webhook/v/ann ChangesMissed"));
         ahead = Duration.ofHours(25);
         assertThat(found()).isEmpty();
+    }
+
+    @Test
+    void otherPrefixesMakeNoGapAndAGapWithoutATimeIsShownToTheCreatorForADay() throws Exception {
+        RestClient.assertStatus(rest.send("PATCH", "/storage/volumes/v", "{\"changes\": {\"maxCount\": 8}}"), 200);
+        createWebhook("ann", receiver.getAddress().getPort());
+        for (int round = 0; round < 3; round++) {
+            for (int file = 0; file < 4; file++) {
+                rest.put("/storage/volumes/v/files/other/" + file, new byte[1]);
+            }
+            long last = volumes.store("v")
+                    .stat("other/3", CallOptions.DEFAULT)
+                    .orElseThrow()
+                    .getVersion();
+            eventually("the progress", () -> assertThat(
+                            get(rest, "/changes/v/webhooks/ann").path("position").asLong())
+                    .isGreaterThanOrEqualTo(last));
+        }
+        assertThat(found()).isEmpty();
+
+        String position = get(rest, "/changes/v/webhooks/ann").path("position").asText();
+        new SystemRecords<>(volumes, "feeds/progress/", Object.class)
+                .overwrite(
+                        SystemRecords.prefixOf(volumes.find("v")) + "ann",
+                        Map.of("position", position, "lastError", "", "missedUpTo", 7),
+                        Duration.ofSeconds(30));
+        RestClient creator = readerOfVolume("ann");
+        eventually("the finding", () -> assertThat(webhookFindings(creator, "/storage/volumes/v"))
+                .containsExactly("Webhook/v/ann ChangesMissed"));
+        assertThat(get(readerOfVolume("bob"), "/storage/volumes/v").toString()).doesNotContain("ChangesMissed");
+        ahead = Duration.ofHours(25);
+        eventually("its end", () -> assertThat(found()).isEmpty());
+    }
+
+    private RestClient readerOfVolume(String name) {
+        return new RestClient(
+                cluster.url(), TestUsers.basic(cluster.users.add(name, ClusterRole.NONE, READING, List.of())));
     }
 
     @Test

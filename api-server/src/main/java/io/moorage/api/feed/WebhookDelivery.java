@@ -15,10 +15,10 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.kv.Election;
 import io.moorage.client.kv.Kv.ChangeSet;
 import io.moorage.client.kv.Lock;
-import io.moorage.client.kv.Position;
 import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.Timers;
+import io.moorage.protocol.v1.ChangeFeed;
 import io.moorage.protocol.v1.ErrorCode;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -54,8 +54,6 @@ public final class WebhookDelivery implements AutoCloseable {
     private static final int MAX_SKIPPED_POLLS = 30;
     private static final long IDLE_MS = 300;
     private static final ExponentialBackoff BACK_OFF = ExponentialBackoff.ofSeconds(1, 300);
-    /** Versions that an idle webhook may lag behind before its progress is stored. */
-    private static final long MAX_UNSAVED_VERSIONS = 4096L * 1000;
 
     private static final int THREADS = 8;
 
@@ -78,6 +76,10 @@ public final class WebhookDelivery implements AutoCloseable {
 
     private final ScheduledThreadPoolExecutor executor;
     private final Set<String> running = ConcurrentHashMap.newKeySet();
+
+    /** For each running webhook, the state of its feed when its progress was last stored without a delivery. */
+    private final Map<String, ChangeFeed> passedFeeds = new ConcurrentHashMap<>();
+
     private volatile Lock.Held elected;
     private volatile boolean closed;
 
@@ -170,6 +172,7 @@ public final class WebhookDelivery implements AutoCloseable {
             pause = POLL_MS;
         } finally {
             if (pause < 0 || closed) {
+                passedFeeds.remove(name);
                 running.remove(name);
             } else {
                 long next = pause;
@@ -211,6 +214,11 @@ public final class WebhookDelivery implements AutoCloseable {
         Optional<Versioned<Webhook.Progress>> stored = progresses.get(name);
         Webhook.Progress progress = stored.map(Versioned::value).orElse(Webhook.Progress.NONE);
         long version = stored.map(Versioned::version).orElse(0L);
+        if (progress.missedUpTo() != null && progress.missedAt() == null) {
+            // An earlier release has recorded this gap without a time, from which its finding could expire.
+            save(name, progress.afterGap(progress.position(), progress.missedUpTo()), version);
+            return 0;
+        }
         Optional<NotificationTarget> receiver =
                 webhook.receiver(target -> targets.get(target).map(Versioned::value));
         if (receiver.isEmpty()) {
@@ -245,12 +253,10 @@ public final class WebhookDelivery implements AutoCloseable {
             return 0;
         }
         if (set.changes().isEmpty()) {
-            // Stores progress occasionally even if the prefix matches nothing, or compaction would overtake it.
-            boolean lagging = set.next().version()
-                            - webhook.position(progress).map(Position::version).orElse(0L)
-                    > MAX_UNSAVED_VERSIONS;
-            if (lagging || set.more() || progress.failures() > 0) {
+            // Moves past the changes of other prefixes too. Otherwise their compaction would look like a gap.
+            if (!set.feed().equals(passedFeeds.get(name)) || set.more() || progress.failures() > 0) {
                 save(name, progress.afterDelivery(set.next().toString(), 0, progress.lastDeliveredAt()), version);
+                passedFeeds.put(name, set.feed());
             }
             return set.more() ? 0 : IDLE_MS;
         }

@@ -5,11 +5,14 @@ import io.moorage.admin.findings.Symptom;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.feed.Webhook.Progress;
 import io.moorage.api.security.Authorizer;
+import io.moorage.api.security.Principal;
 import io.moorage.api.volumes.AuthorizedFeed;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.kv.Kv.ChangeQuery;
+import io.moorage.client.kv.Kv.ChangeSet;
 import io.moorage.protocol.Reason;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.v1.Consistency;
@@ -48,6 +51,9 @@ public final class WebhookSymptoms {
     /** One survey reads feeds for so long. The other webhooks keep their verdicts, and come first in the next survey. */
     private static final Duration READING_TIME = Duration.ofSeconds(1);
 
+    /** Longer than the usual intervals between scrapes. An older verdict says nothing about the present. */
+    private static final Duration VERDICT_MAX_AGE = Duration.ofMinutes(5);
+
     /** A volume that answers so has a finding of its own, or will answer soon. */
     private static final Set<ErrorCode> OF_THE_VOLUME = Set.of(
             ErrorCode.ERROR_CODE_UNAVAILABLE,
@@ -58,7 +64,7 @@ public final class WebhookSymptoms {
 
     private record Subject(String name, VolumeRef volume, Webhook webhook, Progress progress, Authorizer owners) {}
 
-    private record Verdict(long nanos, Optional<Symptom> symptom) {}
+    private record Verdict(Instant time, Optional<Symptom> symptom) {}
 
     private final VolumeAccess volumes;
     private final WebhookRights rights;
@@ -70,6 +76,9 @@ public final class WebhookSymptoms {
 
     /** By the name of the webhook's record. Guarded by this object. */
     private final Map<String, Verdict> backlogs = new HashMap<>();
+
+    /** The webhooks of the last survey, by the resource of their symptoms. */
+    private volatile Map<String, Webhook> surveyed = Map.of();
 
     public WebhookSymptoms(VolumeAccess volumes, WebhookRights rights, InstantSource clock) {
         this.volumes = volumes;
@@ -97,12 +106,20 @@ public final class WebhookSymptoms {
         }
     }
 
+    /** Whether the resource of a symptom is a webhook that a principal owns. Does not block. */
+    public boolean isOwn(String resource, Principal reader) {
+        Webhook webhook = surveyed.get(resource);
+        return webhook != null && reader.sessionPolicy().isEmpty() && webhook.belongsTo(reader);
+    }
+
     private List<Symptom> judge(Map<String, Webhook> all) {
         Map<String, NotificationTarget> receivers = targets.all("");
         Map<String, Progress> stored = progresses.all("");
         List<Symptom> found = new ArrayList<>();
         List<Subject> permitted = new ArrayList<>();
+        Map<String, Webhook> byResource = new HashMap<>();
         all.forEach((name, webhook) -> Webhook.volumeOf(name, volumes).ifPresent(volume -> {
+            byResource.put(resourceOf(name), webhook);
             Progress progress = stored.getOrDefault(name, Progress.NONE);
             Optional<Authorizer> owners = webhook.receiver(target -> Optional.ofNullable(receivers.get(target)))
                     .map(target -> rights.ofOwners(webhook, target.url()));
@@ -117,13 +134,15 @@ public final class WebhookSymptoms {
             }
             findGap(name, progress).ifPresent(found::add);
         }));
+        surveyed = byResource;
         found.addAll(findBacklogs(permitted));
         return found;
     }
 
     private Optional<Symptom> findGap(String name, Progress progress) {
-        return Optional.ofNullable(progress.missedAt())
-                .map(Instant::parse)
+        // The record of an earlier release has no time, until the delivery adds one.
+        return Optional.ofNullable(progress.missedUpTo())
+                .map(upTo -> progress.missedAt() == null ? clock.instant() : Instant.parse(progress.missedAt()))
                 .filter(time -> !isOlder(time, GAP_SHOWN_FOR))
                 .map(time -> stopped(
                         name,
@@ -135,27 +154,36 @@ public final class WebhookSymptoms {
     private List<Symptom> findBacklogs(List<Subject> subjects) {
         backlogs.keySet()
                 .retainAll(Set.copyOf(subjects.stream().map(Subject::name).toList()));
-        long start = System.nanoTime();
-        subjects.sort(Comparator.comparingLong(each -> Optional.ofNullable(backlogs.get(each.name()))
-                .map(verdict -> verdict.nanos() - start)
-                .orElse(Long.MIN_VALUE)));
+        backlogs.values().removeIf(verdict -> isOlder(verdict.time(), VERDICT_MAX_AGE));
+        Instant start = clock.instant();
+        subjects.sort(Comparator.comparing(each -> Optional.ofNullable(backlogs.get(each.name()))
+                .map(Verdict::time)
+                .orElse(Instant.MIN)));
+        List<Symptom> found = new ArrayList<>();
         for (Subject each : subjects) {
-            if (System.nanoTime() - start < READING_TIME.toNanos()) {
-                backlogs.put(each.name(), new Verdict(System.nanoTime(), findBacklog(each)));
+            if (!isOlder(start, READING_TIME)) {
+                backlogs.put(each.name(), new Verdict(clock.instant(), findBacklog(each)));
             }
+            Optional.ofNullable(backlogs.get(each.name()))
+                    .map(Verdict::symptom)
+                    .orElseGet(() -> Optional.of(symptom(
+                            FindingKind.STATE_UNKNOWN, each.name(), "has not been checked in time; ask again")))
+                    .ifPresent(found::add);
         }
-        return backlogs.values().stream()
-                .flatMap(verdict -> verdict.symptom().stream())
-                .toList();
+        return found;
     }
 
     private Optional<Symptom> findBacklog(Subject subject) {
         Webhook webhook = subject.webhook();
         try {
-            return AuthorizedFeed.ofWebhook(subject.owners(), volumes, subject.volume())
-                    .changes(webhook.nextBatch(subject.progress()), webhook.prefixes(), Duration.ZERO)
-                    .changes()
-                    .stream()
+            ChangeSet batch = AuthorizedFeed.ofWebhook(subject.owners(), volumes, subject.volume())
+                    .changes(webhook.nextBatch(subject.progress()), webhook.prefixes(), Duration.ZERO);
+            if (batch.changes().isEmpty() && batch.more()) {
+                // A running delivery moves past a full page of other prefixes as soon as a change follows it.
+                ChangeQuery following = new ChangeQuery(Optional.of(batch.next()), "", 1, true, true);
+                batch = volumes.keyspaces().apply(subject.volume()).changes(following, Duration.ZERO);
+            }
+            return batch.changes().stream()
                     .findFirst()
                     .flatMap(oldest -> judgeBacklog(subject, Instant.ofEpochMilli(oldest.getTimeMs())));
         } catch (Problem e) {
@@ -208,10 +236,15 @@ public final class WebhookSymptoms {
         return symptom(FindingKind.WEBHOOK_STOPPED, name, predicate).because(reason);
     }
 
+    private static String resourceOf(String name) {
+        String[] path = name.split("/", 3);
+        return "Webhook/" + path[0] + "/" + path[2];
+    }
+
     private static Symptom symptom(FindingKind kind, String name, String predicate) {
         String[] path = name.split("/", 3);
         return kind.of(
-                        "Webhook/" + path[0] + "/" + path[2],
+                        resourceOf(name),
                         "volume " + path[0] + ": webhook " + path[2] + " " + predicate)
                 .affecting(List.of(path[0]));
     }

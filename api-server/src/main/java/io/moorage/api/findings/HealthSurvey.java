@@ -6,6 +6,7 @@ import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.ServedCertificates;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.admin.findings.VolumeLimits;
+import io.moorage.api.security.Principal;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.DurationText;
@@ -25,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
@@ -39,7 +42,7 @@ public final class HealthSurvey {
 
     private static final Duration SOURCE_WAIT = Duration.ofSeconds(2);
 
-    /** For the sources that hang in every outage, and for the request for one volume. */
+    /** For the sources that hang in every outage, and for the request for one volume while a former answer can be shown. */
     private static final Duration SHORT_WAIT = Duration.ofMillis(300);
 
     /** Programs poll a volume, so its findings reuse the answers of the sources that cover all volumes. */
@@ -64,11 +67,13 @@ public final class HealthSurvey {
      * What the API servers know of their own work.
      *
      * @param ofThisServer its issuers and recurring tasks; it blocks for seconds at most. The other sources may hang
+     * @param isOwnWebhook given the resource of a symptom
      */
     public record ServerSources(
             Supplier<List<Symptom>> ofThisServer,
             Supplier<List<Symptom>> ofOtherServers,
             Supplier<List<Symptom>> webhooks,
+            BiPredicate<String, Principal> isOwnWebhook,
             RuleSymptoms rules) {}
 
     /**
@@ -138,28 +143,47 @@ public final class HealthSurvey {
      * Returns the findings of one volume, and of the webhooks, jobs and resources that work for it. A reader without a role may have a grant
      * for only some keys, so gets only the volume's own findings, and no message that can name keys.
      *
-     * @param manages whether the reader manages the whole volume, and so sees all its webhooks
+     * @param manages whether the reader manages the whole volume, and so sees all its webhooks. Other readers see their own
      */
-    public List<Finding> findingsOf(ManagedVolume volume, ClusterRole reader, boolean manages) {
+    public List<Finding> findingsOf(ManagedVolume volume, Principal reader, boolean manages) {
         String name = volume.volume().getSpec().getName();
+        ClusterRole role = reader.clusterRole();
+        Predicate<Symptom> isOwnWebhook =
+                each -> manages || servers.isOwnWebhook().test(each.resource(), reader);
         List<Symptom> found = symptomsOf(volume);
-        List<BoundedQuery<List<Symptom>>> sources = manages ? List.of(webhooks) : List.of();
-        if (reader != ClusterRole.NONE) {
+        List<BoundedQuery<List<Symptom>>> sources = List.of(webhooks);
+        if (role != ClusterRole.NONE) {
             found.addAll(servers.rules().ofVolumes(List.of(name)));
             sources = List.of(webhooks, jobs, resources);
         }
         sources.forEach(source -> source.renew(REUSED_FOR));
-        sources.stream()
-                .flatMap(source -> source.await(SHORT_WAIT).orElse(List.of()).stream())
-                .filter(each -> each.affects(name))
-                .forEach(found::add);
+        // In an outage, the silence of a source only follows from it.
+        boolean isReady = volume.phase() == ManagedVolume.Phase.READY;
+        for (BoundedQuery<List<Symptom>> source : sources) {
+            Optional<List<Symptom>> answer = source.await(SHORT_WAIT)
+                    .or(() -> isReady ? source.await(SOURCE_WAIT) : Optional.empty())
+                    .filter(symptoms -> !source.equals(webhooks) || symptoms.stream().noneMatch(HealthSurvey::isSilence));
+            answer.orElse(List.of()).stream()
+                    .filter(each -> each.affects(name) && (role != ClusterRole.NONE || isOwnWebhook.test(each)))
+                    .forEach(found::add);
+            if (answer.isEmpty() && isReady) {
+                found.add(FindingKind.STATE_UNKNOWN.of(
+                        Symptom.volume(name),
+                        "the webhooks, jobs or resources of volume " + name + " could not be checked in time"));
+            }
+        }
         return condense(found).stream()
                 .map(each -> finding(
                         each,
-                        mayRead(each, reader)
+                        mayRead(each, role)
                                 || OF_QUOTAS.contains(each.kind())
-                                || (manages && each.kind() == FindingKind.WEBHOOK_STOPPED)))
+                                || (each.kind() == FindingKind.WEBHOOK_STOPPED && isOwnWebhook.test(each))))
                 .toList();
+    }
+
+    /** Whether a symptom says that a whole source is not known. */
+    private static boolean isSilence(Symptom symptom) {
+        return symptom.kind() == FindingKind.STATE_UNKNOWN && symptom.resource().equals(Symptom.CLUSTER);
     }
 
     private Finding finding(Symptom symptom, boolean showsMessage) {

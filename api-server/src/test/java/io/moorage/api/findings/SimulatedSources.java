@@ -13,6 +13,7 @@ import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.api.kubernetes.ResourceSymptoms;
 import io.moorage.api.security.Authorizer.Policies;
+import io.moorage.api.security.Principal;
 import io.moorage.api.security.token.TokenVerifier;
 import io.moorage.api.security.token.TokenVerifier.OidcIssuer;
 import io.moorage.api.security.token.UsersInMemory;
@@ -40,6 +41,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -62,6 +64,7 @@ final class SimulatedSources implements ReportedState {
     boolean moverAnswers = true;
     boolean kubernetesAnswers = true;
     long bytesPerDay;
+    volatile CompletableFuture<Boolean> webhooksAnswer = CompletableFuture.completedFuture(true);
 
     private final List<Symptom> reported = new ArrayList<>();
     private final ControlPlane plane =
@@ -74,10 +77,22 @@ final class SimulatedSources implements ReportedState {
             new HealthSurvey.ServerSources(
                     new IssuerSymptoms(tokens, users)::find,
                     () -> ofOtherServers,
-                    () -> webhooks,
+                    this::askWebhooks,
+                    (resource, reader) -> reader.is("creator"),
                     new RuleSymptoms(
                             users, Reflection.newProxy(Policies.class, (proxy, method, arguments) -> policyWarnings))),
             InstantSource.system());
+
+    private List<Symptom> askWebhooks() {
+        webhooksAnswer.join();
+        return webhooks;
+    }
+
+    /** Returns the findings of the volume for a user. The user "creator" owns all webhooks. */
+    List<Finding> findingsOfVolume(String name, ClusterRole role, boolean manages) {
+        User user = new User(name, "", false, role, List.of(), List.of(), Instant.EPOCH);
+        return survey.findingsOf(volume(), Principal.ofKey(user, ""), manages);
+    }
 
     private Object answer(String method) {
         return switch (method) {

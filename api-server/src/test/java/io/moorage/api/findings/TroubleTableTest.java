@@ -20,6 +20,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
@@ -160,7 +162,7 @@ class TroubleTableTest {
                 List<Finding> findings = sources.findings(ClusterRole.ADMIN);
                 assertThat(findings).as(kind.name()).extracting(Finding::remedy).containsExactly(kind.remedy(false));
                 if (findings.get(0).resource().equals("Volume/a")) {
-                    assertThat(sources.survey.findingsOf(sources.volume(), ClusterRole.ADMIN, true))
+                    assertThat(sources.findingsOfVolume("reader", ClusterRole.ADMIN, true))
                             .isEqualTo(findings);
                 }
                 alerts.expect(sources.metrics(), findings.get(0).reason(), kind.severity());
@@ -220,8 +222,7 @@ class TroubleTableTest {
                 .contains("FilesMissing")
                 .doesNotContain("secret.txt");
         sources.condition("Volume", "Replicating", "False", "EntriesDamaged");
-        assertThat(sources.survey
-                        .findingsOf(sources.volume(), ClusterRole.NONE, false)
+        assertThat(sources.findingsOfVolume("reader", ClusterRole.NONE, false)
                         .toString())
                 .contains("EntriesDamaged")
                 .doesNotContain("secret.txt");
@@ -241,7 +242,7 @@ class TroubleTableTest {
                     status: {maintenanceFailure: secret.txt}""".formatted(volume, volume));
         }
         BiFunction<ClusterRole, Boolean, List<String>> shown =
-                (role, manages) -> sources.survey.findingsOf(sources.volume(), role, manages).stream()
+                (role, manages) -> sources.findingsOfVolume("reader", role, manages).stream()
                         .map(each -> each.resource() + (each.message().contains("secret.txt") ? " in full" : ""))
                         .toList();
         await().untilAsserted(() -> assertThat(shown.apply(ClusterRole.ADMIN, true))
@@ -254,6 +255,27 @@ class TroubleTableTest {
                 .containsExactlyInAnyOrder("Webhook/a/w", "Job/rewrite in full", "Volume/a", "ScheduledBackup/of-a");
         assertThat(shown.apply(ClusterRole.NONE, true)).containsExactly("Webhook/a/w in full");
         assertThat(shown.apply(ClusterRole.NONE, false)).isEmpty();
+        assertThat(sources.findingsOfVolume("creator", ClusterRole.NONE, false))
+                .singleElement()
+                .matches(each -> each.resource().equals("Webhook/a/w") && each.message().contains("secret.txt"));
+    }
+
+    @Test
+    void aVolumeWaitsForASlowSourceOrSaysThatItIsNotKnown() {
+        SimulatedSources slow = new SimulatedSources();
+        slow.pausedWebhook();
+        slow.webhooksAnswer = new CompletableFuture<Boolean>().completeOnTimeout(true, 500, TimeUnit.MILLISECONDS);
+        assertThat(slow.findingsOfVolume("reader", ClusterRole.NONE, true))
+                .extracting(Finding::resource)
+                .containsExactly("Webhook/a/w");
+
+        SimulatedSources silent = new SimulatedSources();
+        silent.webhooksAnswer = new CompletableFuture<>();
+        assertThat(silent.findingsOfVolume("reader", ClusterRole.NONE, true))
+                .extracting(Finding::reason)
+                .containsExactly("StateUnknown");
+        silent.webhooksAnswer.complete(true);
+        await().until(() -> silent.findingsOfVolume("reader", ClusterRole.NONE, true).isEmpty());
     }
 
     @Test

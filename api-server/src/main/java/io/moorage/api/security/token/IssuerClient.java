@@ -29,12 +29,11 @@ final class IssuerClient {
     private static final String ONLY_FOR_BROWSERS = "AADSTS9002327";
 
     /** Errors that do not depend on the user's code (RFC 6749, sections 4.1.2.1 and 5.2). */
-    private static final List<String> GENERAL_ERRORS = List.of(
-            "invalid_client",
-            "unauthorized_client",
-            "unsupported_grant_type",
-            "server_error",
-            "temporarily_unavailable");
+    private static final List<String> GENERAL_ERRORS = 
+            List.of("invalid_client", "unauthorized_client", "unsupported_grant_type");
+
+    /** These hit every user too, but may end by themselves. */
+    private static final List<String> OUTAGE_ERRORS = List.of("server_error", "temporarily_unavailable");
 
     /** The answer of the token endpoint. The access token is empty if there is none. */
     record IssuedTokens(String idToken, String accessToken) {
@@ -101,7 +100,7 @@ final class IssuerClient {
                 }
             }
         } catch (IOException | ParseException e) {
-            failures.fail(issuer, secret, Reasons.of(e));
+            failures.fail(issuer, secret, Reasons.of(e), true);
             throw e;
         }
         if (answer.get("id_token") instanceof String token) {
@@ -114,8 +113,9 @@ final class IssuerClient {
                 .collect(Collectors.joining(": "));
         String why = "the issuer gave no ID token ("
                 + Reasons.foreign(secret.isEmpty() ? reason : reason.replace(secret, "...")) + "); " + remedy(reason);
-        if (GENERAL_ERRORS.stream().anyMatch(reason::startsWith) || reason.contains(ONLY_FOR_BROWSERS)) {
-            failures.fail(issuer, secret, why);
+        boolean isOutage = OUTAGE_ERRORS.stream().anyMatch(reason::startsWith);
+        if (isOutage || GENERAL_ERRORS.stream().anyMatch(reason::startsWith) || reason.contains(ONLY_FOR_BROWSERS)) {
+            failures.fail(issuer, secret, why, isOutage);
         }
         throw InvalidTokenException.invalid(why);
     }

@@ -7,6 +7,7 @@ import io.moorage.client.MoorageException;
 import java.io.IOException;
 import java.text.ParseException;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -120,7 +121,7 @@ public final class TokenVerifier {
     private final TokenIssuer kubernetes;
     private final Function<String, ClientSecret> clientSecrets;
     private final Map<OidcIssuer, TokenIssuer> issuers = new ConcurrentHashMap<>();
-    private final FailedRedemptions redemptions = new FailedRedemptions();
+    private final FailedRedemptions redemptions = new FailedRedemptions(InstantSource.system());
 
     /** For issuers without client secrets. */
     public TokenVerifier(Supplier<List<OidcIssuer>> issuers, Documents kubernetes) {
