@@ -467,6 +467,47 @@ spec:
       message: API servers may not set spec.importKeyFrom or spec.secretName; apply the StorageUser with kubectl
       reason: Forbidden
 ---
+# Source: moorage/templates/lifted-restriction-warning.yaml
+# A suspension or a Deny binds a person only while the StorageUser lists them. This policy makes kubectl warn when such a user loses a
+# subject. It refuses nothing, because it cannot see the person's other users, and must not stop the deletion of a namespace.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: "moorage-system-moorage-lifted-restrictions"
+  labels:
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moorage-0.1.0-SNAPSHOT
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: moorage.io/v1beta1, kind: Volume}
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [moorage.io]
+        apiVersions: ["*"]
+        resources: [storageusers]
+        operations: [UPDATE, DELETE]
+  variables:
+    - name: lost
+      expression: >-
+        oldObject.spec.?subjects.orValue([]).filter(subject,
+        object == null || !(subject in object.spec.?subjects.orValue([])))
+  validations:
+    - expression: >-
+        !oldObject.spec.?suspended.orValue(false) || !variables.lost.exists(subject, subject.kind == 'User')
+      message: the suspension stops binding the people whom this user no longer lists; they may sign in again through a group
+    # CEL cannot parse the policy, so this looks for a Deny and for the user's name anywhere in its text.
+    - expression: >-
+        size(variables.lost) == 0 || params.spec.clusterRef.name != oldObject.spec.clusterRef.name
+        || !params.spec.?policy.orValue('').contains('"Deny"')
+        || !['"', ':user/'].exists(start, params.spec.policy.contains(start + oldObject.metadata.name + '"'))
+      messageExpression: >-
+        'if a Deny of Volume ' + params.metadata.name + ' names this user, it stops binding the subjects that the user no longer lists;'
+        + ' they keep the rights of their other users'
+---
 # Source: moorage/templates/admissionpolicy.yaml
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
@@ -514,3 +555,22 @@ metadata:
 spec:
   policyName: "moorage-system-moorage-users"
   validationActions: [Deny]
+---
+# Source: moorage/templates/lifted-restriction-warning.yaml
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: "moorage-system-moorage-lifted-restrictions"
+  labels:
+    app.kubernetes.io/name: "moorage"
+    app.kubernetes.io/instance: "moorage"
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: moorage-0.1.0-SNAPSHOT
+spec:
+  policyName: "moorage-system-moorage-lifted-restrictions"
+  validationActions: [Warn]
+  paramRef:
+    selector: {}
+    parameterNotFoundAction: Allow

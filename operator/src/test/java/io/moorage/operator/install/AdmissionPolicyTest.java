@@ -48,11 +48,13 @@ class AdmissionPolicyTest {
             .addVar("object", SimpleType.DYN)
             .addVar("oldObject", SimpleType.DYN)
             .addVar("variables", SimpleType.DYN)
+            .addVar("params", SimpleType.DYN)
             .build();
 
     private static ValidatingAdmissionPolicySpec policy;
     private static ValidatingAdmissionPolicySpec volumePolicy;
     private static ValidatingAdmissionPolicySpec userPolicy;
+    private static ValidatingAdmissionPolicySpec liftingPolicy;
 
     @BeforeAll
     static void readPolicies() throws Exception {
@@ -66,6 +68,41 @@ class AdmissionPolicyTest {
         policy = policies.get(0);
         volumePolicy = policies.get(1);
         userPolicy = policies.get(2);
+        liftingPolicy = policies.get(3);
+    }
+
+    @Test
+    void warnsWhenASuspendedOrDeniedUserLosesASubject() throws Exception {
+        String deniesAnn = "{\"Effect\": \"Deny\", \"Principal\": {\"AWS\": \"ann\"}}";
+        Map<String, Object> active = ann(false, "ann");
+        for (Object after : List.of(NullValue.NULL_VALUE, ann(false, "bob"), Map.of("spec", Map.of()))) {
+            assertThat(passes(active, after, deniesAnn)).containsExactly(true, false);
+            assertThat(passes(active, after, deniesAnn.replace("ann", "anne"))).containsOnly(true);
+            assertThat(passes(active, after, deniesAnn.replace("Deny", "Allow")))
+                    .containsOnly(true);
+            assertThat(passes(ann(true, "ann"), after, "")).containsExactly(false, true);
+        }
+        assertThat(passes(ann(true, "ann"), active, deniesAnn)).containsOnly(true);
+    }
+
+    private static Map<String, Object> ann(boolean isSuspended, String person) {
+        Map<String, Object> spec = Map.of(
+                "clusterRef", Map.of("name", "main"),
+                "suspended", isSuspended,
+                "subjects", List.of(Map.of("kind", "User", "name", person)));
+        return Map.of("metadata", Map.of("name", "ann"), "spec", spec);
+    }
+
+    /** Returns the results of the validations about a suspension and about a Deny. */
+    private static List<Object> passes(Object before, Object after, String policyOfVolume) throws Exception {
+        Map<String, Object> input = new HashMap<>(Map.of("oldObject", before, "object", after));
+        input.put("params", Map.of("spec", Map.of("clusterRef", Map.of("name", "main"), "policy", policyOfVolume)));
+        input.put(
+                "variables",
+                Map.of("lost", evaluate(liftingPolicy.getVariables().get(0).getExpression(), input)));
+        return List.of(
+                evaluate(liftingPolicy.getValidations().get(0).getExpression(), input),
+                evaluate(liftingPolicy.getValidations().get(1).getExpression(), input));
     }
 
     static Stream<String> specFields() {
