@@ -121,7 +121,12 @@ class WebhookFindingsTest {
                 .isLessThan(300);
         List<NotificationRule> rules = Stream.of(prefixes)
                 .map(prefix -> new NotificationRule(
-                        prefix, "Queue", NotificationRule.ARN_PREFIX + "app", List.of("s3:ObjectCreated:*"), prefix, ""))
+                        prefix,
+                        "Queue",
+                        NotificationRule.ARN_PREFIX + "app",
+                        List.of("s3:ObjectCreated:*"),
+                        prefix,
+                        ""))
                 .toList();
         new Notifications(volumes).replace("v", rules, Principal.ofKey(TestUsers.ADMIN.user(), TestUsers.ADMIN.id()));
     }
@@ -254,10 +259,12 @@ class WebhookFindingsTest {
         volumes.store("v").put(file, new ByteArrayInputStream(new byte[1]), 1, CallOptions.DEFAULT);
         assertThat(found()).isEmpty();
         ahead = Duration.ofDays(3);
-        eventually("the finding", () -> assertThat(found())
-                .hasSize(2)
-                .contains("Webhook/v/ann WebhookFailing")
-                .allMatch(each -> each.endsWith(" WebhookFailing") && !each.contains("idle")));
+        eventually(
+                "the finding",
+                () -> assertThat(found())
+                        .hasSize(2)
+                        .contains("Webhook/v/ann WebhookFailing")
+                        .allMatch(each -> each.endsWith(" WebhookFailing") && !each.contains("idle")));
 
         // With this clock, a survey has no time to read a feed, and its earlier verdicts are too old.
         tick = Duration.ofMinutes(10);
@@ -306,9 +313,12 @@ class WebhookFindingsTest {
                     .stat("other/3", CallOptions.DEFAULT)
                     .orElseThrow()
                     .getVersion();
-            eventually("the progress", () -> assertThat(
-                            get(rest, "/changes/v/webhooks/ann").path("position").asLong())
-                    .isGreaterThanOrEqualTo(last));
+            eventually(
+                    "the progress",
+                    () -> assertThat(get(rest, "/changes/v/webhooks/ann")
+                                    .path("position")
+                                    .asLong())
+                            .isGreaterThanOrEqualTo(last));
         }
         assertThat(found()).isEmpty();
 
@@ -319,8 +329,10 @@ class WebhookFindingsTest {
                         Map.of("position", position, "lastError", "", "missedUpTo", 7),
                         Duration.ofSeconds(30));
         RestClient creator = readerOfVolume("ann");
-        eventually("the finding", () -> assertThat(webhookFindings(creator, "/storage/volumes/v"))
-                .containsExactly("Webhook/v/ann ChangesMissed"));
+        eventually(
+                "the finding",
+                () -> assertThat(webhookFindings(creator, "/storage/volumes/v"))
+                        .containsExactly("Webhook/v/ann ChangesMissed"));
         assertThat(get(readerOfVolume("bob"), "/storage/volumes/v").toString()).doesNotContain("ChangesMissed");
         ahead = Duration.ofHours(25);
         eventually("its end", () -> assertThat(found()).isEmpty());

@@ -134,7 +134,8 @@ public final class VolumesApi {
         Optional<ManagedVolume> status =
                 exchange.waitTime().map(wait -> plane.volume(name, wait)).orElseGet(() -> plane.volume(name));
         boolean manages = exchange.authorizer().allows(Permission.MANAGE, Scope.below(name, ""));
-        List<Finding> findings = survey.findingsOf(status.orElseThrow(() -> missing(name)), exchange.authorizer().principal(), manages);
+        List<Finding> findings = survey.findingsOf(
+                status.orElseThrow(() -> missing(name)), exchange.authorizer().principal(), manages);
         exchange.json(200, details(exchange, name, status, findings));
     }
 

@@ -166,8 +166,8 @@ public final class WebhookSymptoms {
             }
             Optional.ofNullable(backlogs.get(each.name()))
                     .map(Verdict::symptom)
-                    .orElseGet(() -> Optional.of(symptom(
-                            FindingKind.STATE_UNKNOWN, each.name(), "has not been checked in time; ask again")))
+                    .orElseGet(() -> Optional.of(
+                            symptom(FindingKind.STATE_UNKNOWN, each.name(), "has not been checked in time; ask again")))
                     .ifPresent(found::add);
         }
         return found;
@@ -243,9 +243,7 @@ public final class WebhookSymptoms {
 
     private static Symptom symptom(FindingKind kind, String name, String predicate) {
         String[] path = name.split("/", 3);
-        return kind.of(
-                        resourceOf(name),
-                        "volume " + path[0] + ": webhook " + path[2] + " " + predicate)
+        return kind.of(resourceOf(name), "volume " + path[0] + ": webhook " + path[2] + " " + predicate)
                 .affecting(List.of(path[0]));
     }
 }

@@ -162,7 +162,8 @@ public final class HealthSurvey {
         for (BoundedQuery<List<Symptom>> source : sources) {
             Optional<List<Symptom>> answer = source.await(SHORT_WAIT)
                     .or(() -> isReady ? source.await(SOURCE_WAIT) : Optional.empty())
-                    .filter(symptoms -> !source.equals(webhooks) || symptoms.stream().noneMatch(HealthSurvey::isSilence));
+                    .filter(symptoms ->
+                            !source.equals(webhooks) || symptoms.stream().noneMatch(HealthSurvey::isSilence));
             answer.orElse(List.of()).stream()
                     .filter(each -> each.affects(name) && (role != ClusterRole.NONE || isOwnWebhook.test(each)))
                     .forEach(found::add);

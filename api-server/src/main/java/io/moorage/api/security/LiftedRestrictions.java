@@ -82,7 +82,8 @@ public final class LiftedRestrictions {
     private boolean hasGrant(UserInfo user, String volume) {
         return user.clusterRole().equals("Admin")
                 || user.grants().stream()
-                        .filter(grant -> new AccessGrant(grant.volume(), "", AccessGrant.Access.READ_ONLY).covers(volume))
+                        .filter(grant ->
+                                new AccessGrant(grant.volume(), "", AccessGrant.Access.READ_ONLY).covers(volume))
                         .anyMatch(grant -> !grant.access().equals("Owner")
                                 || policies.owner(volume).equals(Optional.of(user.name())));
     }

@@ -222,8 +222,7 @@ class TroubleTableTest {
                 .contains("FilesMissing")
                 .doesNotContain("secret.txt");
         sources.condition("Volume", "Replicating", "False", "EntriesDamaged");
-        assertThat(sources.findingsOfVolume("reader", ClusterRole.NONE, false)
-                        .toString())
+        assertThat(sources.findingsOfVolume("reader", ClusterRole.NONE, false).toString())
                 .contains("EntriesDamaged")
                 .doesNotContain("secret.txt");
     }
@@ -257,7 +256,8 @@ class TroubleTableTest {
         assertThat(shown.apply(ClusterRole.NONE, false)).isEmpty();
         assertThat(sources.findingsOfVolume("creator", ClusterRole.NONE, false))
                 .singleElement()
-                .matches(each -> each.resource().equals("Webhook/a/w") && each.message().contains("secret.txt"));
+                .matches(each ->
+                        each.resource().equals("Webhook/a/w") && each.message().contains("secret.txt"));
     }
 
     @Test
@@ -275,7 +275,8 @@ class TroubleTableTest {
                 .extracting(Finding::reason)
                 .containsExactly("StateUnknown");
         silent.webhooksAnswer.complete(true);
-        await().until(() -> silent.findingsOfVolume("reader", ClusterRole.NONE, true).isEmpty());
+        await().until(() ->
+                silent.findingsOfVolume("reader", ClusterRole.NONE, true).isEmpty());
     }
 
     @Test

@@ -116,8 +116,10 @@ class SeveralUsersTest {
     @Test
     void aPersonListsWhatS3ListsForTheUserThatADenyExempts() throws Exception {
         add(own, List.of(), Subject.Kind.GROUP);
-        String others = "{'Effect': 'Deny', 'NotPrincipal': {'AWS': 'OWN'}, 'Action': 's3:*', 'Resource': ['ARN', 'ARN/*']}";
-        String allow = ", {'Effect': 'Allow', 'Principal': {'AWS': 'OWN'}, 'Action': 's3:ListBucket', 'Resource': 'ARN'}";
+        String others =
+                "{'Effect': 'Deny', 'NotPrincipal': {'AWS': 'OWN'}, 'Action': 's3:*', 'Resource': ['ARN', 'ARN/*']}";
+        String allow =
+                ", {'Effect': 'Allow', 'Principal': {'AWS': 'OWN'}, 'Action': 's3:ListBucket', 'Resource': 'ARN'}";
         try (StaffIssuer issuer = new StaffIssuer()) {
             RestClient person =
                     new RestClient(S3Fixture.api().toString(), "Bearer " + issuer.token(List.of(staff, own)));

@@ -47,7 +47,13 @@ class SuspensionsAcrossServersTest {
                     if (isDown) {
                         throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, "no replica answers");
                     }
-                    return S3Fixture.client().store(replacement.isEmpty() ? volume : S3Fixture.plane().resolve(replacement).orElseThrow());
+                    return S3Fixture.client()
+                            .store(
+                                    replacement.isEmpty()
+                                            ? volume
+                                            : S3Fixture.plane()
+                                                    .resolve(replacement)
+                                                    .orElseThrow());
                 },
                 S3Fixture.client()::kv));
     }

@@ -26,10 +26,8 @@ final class FailedRedemptions {
 
     private final InstantSource clock;
 
-    private final Cache<OidcIssuer, Failure> failures = Caffeine.newBuilder()
-            .expireAfterWrite(SHOWN_FOR)
-            .maximumSize(100)
-            .build();
+    private final Cache<OidcIssuer, Failure> failures =
+            Caffeine.newBuilder().expireAfterWrite(SHOWN_FOR).maximumSize(100).build();
 
     FailedRedemptions(InstantSource clock) {
         this.clock = clock;
@@ -55,7 +53,11 @@ final class FailedRedemptions {
     /** Returns "" unless the last sign-in with this secret has failed. */
     String problem(OidcIssuer issuer, String secret) {
         Failure last = failures.getIfPresent(issuer);
-        return last != null && last.secretHash().equals(hash(secret)) && clock.instant().isBefore(last.shownUntil()) ? last.text() : "";
+        return last != null
+                        && last.secretHash().equals(hash(secret))
+                        && clock.instant().isBefore(last.shownUntil())
+                ? last.text()
+                : "";
     }
 
     private static String hash(String secret) {

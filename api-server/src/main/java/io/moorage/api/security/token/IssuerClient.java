@@ -29,7 +29,7 @@ final class IssuerClient {
     private static final String ONLY_FOR_BROWSERS = "AADSTS9002327";
 
     /** Errors that do not depend on the user's code (RFC 6749, sections 4.1.2.1 and 5.2). */
-    private static final List<String> GENERAL_ERRORS = 
+    private static final List<String> GENERAL_ERRORS =
             List.of("invalid_client", "unauthorized_client", "unsupported_grant_type");
 
     /** These hit every user too, but may end by themselves. */
