@@ -24,6 +24,7 @@ import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.kv.Kv.KvPutOptions;
 import io.moorage.protocol.v1.Precondition;
@@ -128,7 +129,11 @@ class WebhookFindingsTest {
                         prefix,
                         ""))
                 .toList();
-        new Notifications(volumes).replace("v", rules, Principal.ofKey(TestUsers.ADMIN.user(), TestUsers.ADMIN.id()));
+        Principal admin = Principal.ofKey(TestUsers.ADMIN.user(), TestUsers.ADMIN.id());
+        // A cluster that has just started may not report the volume system yet.
+        await().atMost(Duration.ofMinutes(2))
+                .ignoreException(MoorageException.class)
+                .untilAsserted(() -> new Notifications(volumes).replace("v", rules, admin));
     }
 
     private void createWebhook(String name, int port) throws Exception {
