@@ -281,10 +281,8 @@ class Round:
             is_owed = disaster.lagging in disaster.gone or len(disaster.gone) < 2
             self.write(self.owed if is_owed else self.doubtful, "late")
         with self.writing() if disaster.lagging in disaster.gone else contextlib.nullcontext():
-            if self.is_short:
-                with ThreadPoolExecutor(len(running)) as killers:
-                    list(killers.map(self.end, running))
-            elif disaster.is_power_cut:
+            # A short round leaves the other processes running, because `up` would then wait 90 s for a majority.
+            if disaster.is_power_cut and not self.is_short:
                 cluster.run("down", "--signal", "KILL")
             else:
                 for node in running:

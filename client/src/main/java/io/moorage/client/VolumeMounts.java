@@ -18,6 +18,7 @@ import io.moorage.client.transfer.FragmentPlan;
 import io.moorage.client.transfer.StoredReader;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.FileModes;
+import io.moorage.protocol.MountShare;
 import io.moorage.protocol.Reasons;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.TreePaths;
@@ -279,7 +280,7 @@ public final class VolumeMounts {
         try {
             if (length == 0) {
                 new BodyBuffer(body, 0).fill(0);
-                MountResponse response = call.hasMove() || call.hasCopy() ? share(call, command) : submit(call, command);
+                MountResponse response = MountShare.mayOccurIn(call) ? share(call, command) : submit(call, command);
                 if (call.hasCreate() && response.hasFile()) {
                     // A new file has no key yet.
                     recent.rememberKeyName(volume, response.getFile().getPosix().getFileId(), "");

@@ -70,7 +70,7 @@ class LostInlineGuardTest {
         volume.apply(Command.newBuilder().setBuildTree(BuildTree.newBuilder().setLimit(100)));
 
         assertThat(move("lost", "target")).matches(this::isRefused);
-        assertThat(List.of(move("lost", "free"), move("lost", "lost"), move("whole", "lost"), move("missing", "target")))
+        assertThat(List.of(move("lost", "free"), move("lost", "lost"), move("whole", "lost"), move("none", "target")))
                 .noneMatch(this::isRefused);
     }
 
