@@ -94,11 +94,10 @@ public final class Maintenance {
 
     private SteppedWork prune(Set<StoredBackup> expired, int kept, Instant now) {
         return SteppedWork.sequence(
-                () -> SteppedWork.forEach(
-                        List.copyOf(expired), DELETIONS_PER_STEP, (backup, pace) -> {
-repository.deleteBackup(backup);
-onDeleted.accept(backup);
-}),
+                () -> SteppedWork.forEach(List.copyOf(expired), DELETIONS_PER_STEP, (backup, pace) -> {
+                    repository.deleteBackup(backup);
+                    onDeleted.accept(backup);
+                }),
                 () -> repository.progressFiles().expire(now, this::keepForUnfinishedBackup),
                 packs::removeUnmarked,
                 () -> {

@@ -85,7 +85,8 @@ public final class Dispatcher implements ConsoleHost.Pages {
         if (!BrowserGuard.isSameOrigin(request)) {
             exchange.audit()
                     .setSigner(logins.login(visit).map(Logins.Login::origin).orElse(SignIn.NONE));
-            throw Problem.forbidden(BrowserGuard.OTHER_ORIGIN, "a web page of another origin may not change anything here");
+            throw Problem.forbidden(
+                    BrowserGuard.OTHER_ORIGIN, "a web page of another origin may not change anything here");
         }
         boolean isGet = route.method().equals("GET");
         String query = Objects.requireNonNullElse(request.getQueryString(), "");
@@ -138,7 +139,8 @@ public final class Dispatcher implements ConsoleHost.Pages {
                             "X-Moorage-User",
                             PercentCoding.encode(visit.principal().personId()));
             throw Problem.forbidden(
-                    "the CSRF token is not that of the login", "this page belongs to another login; copy what you typed, and reload the page");
+                    "the CSRF token is not that of the login",
+                    "this page belongs to another login; copy what you typed, and reload the page");
         }
     }
 

@@ -38,7 +38,10 @@ public record MountShare(String source, String target) {
     private static MountRequest.Builder queryOfSource(MountRequest call) {
         return call.hasCopy()
                 ? stat(call, call.getCopy().getFromFileId())
-                : lookUp(call, call.getMove().getFromDirectoryId(), call.getMove().getFromName());
+                : lookUp(
+                        call,
+                        call.getMove().getFromDirectoryId(),
+                        call.getMove().getFromName());
     }
 
     private static MountRequest.Builder queryOfTarget(MountRequest call) {
@@ -48,7 +51,8 @@ public record MountShare(String source, String target) {
     }
 
     private static MountRequest.Builder stat(MountRequest call, long fileId) {
-        return call.toBuilder().setStat(StatCall.newBuilder().setFile(FileRef.newBuilder().setId(fileId)));
+        return call.toBuilder()
+                .setStat(StatCall.newBuilder().setFile(FileRef.newBuilder().setId(fileId)));
     }
 
     private static MountRequest.Builder lookUp(MountRequest call, long directoryId, String name) {

@@ -144,7 +144,8 @@ public final class AuditOracle implements AutoCloseable {
                     "the outcome refused");
             expect(
                     call,
-                    !call.field("outcome").equals("refused") || !call.field("rule").matches("|HTTP \\d+"),
+                    !call.field("outcome").equals("refused")
+                            || !call.field("rule").matches("|HTTP \\d+"),
                     "the rule that refused");
             expect(call, call.field("person").equals(person), "the person '" + person + "'");
             expect(call, call.field("resource").contains(resource), "the resource " + resource);

@@ -313,7 +313,9 @@ class SyncedFilesProperties {
         CopyCall.Builder copy = CopyCall.newBuilder().setToFileId(goodId).setLength(100_000);
         assertThat(mount.error(MountRequest.newBuilder().setCopy(copy.setFromFileId(lostId))))
                 .isEqualTo(MountError.MOUNT_ERROR_NOT_SHAREABLE);
-        assertThat(admin.api.files("tree").read("mounted/kept")).asString(StandardCharsets.UTF_8).isEqualTo("good");
+        assertThat(admin.api.files("tree").read("mounted/kept"))
+                .asString(StandardCharsets.UTF_8)
+                .isEqualTo("good");
         mount.ok(MountRequest.newBuilder().setCopy(copy.setFromFileId(wholeId)));
         mount.ok(moving.apply("new", "kept"));
         admin.expect(0, "mv", "tree:mounted/aside", "tree:" + lost);

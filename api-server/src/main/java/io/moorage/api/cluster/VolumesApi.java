@@ -129,7 +129,9 @@ public final class VolumesApi {
     public void show(HttpExchange exchange, HealthSurvey survey) throws IOException {
         String name = name(exchange);
         if (!exchange.authorizer().sees(name)) {
-            throw exchange.authorizer().mayOwn(name) ? missing(name) : missing(name).refusedBy("no grant shows the volume");
+            throw exchange.authorizer().mayOwn(name)
+                    ? missing(name)
+                    : missing(name).refusedBy("no grant shows the volume");
         }
         Optional<ManagedVolume> status =
                 exchange.waitTime().map(wait -> plane.volume(name, wait)).orElseGet(() -> plane.volume(name));

@@ -140,7 +140,9 @@ public final class BatchWrites {
             } finally {
                 turn.release();
             }
-            allowed.stream().filter(item -> item.problem == null).forEach(item -> item.request.setOutcome(RequestOutcome.of(200)));
+            allowed.stream()
+                    .filter(item -> item.problem == null)
+                    .forEach(item -> item.request.setOutcome(RequestOutcome.of(200)));
         }
 
         private void checkRight(Item item) {

@@ -107,8 +107,13 @@ public final class MountsApi {
             case MOUNT_ERROR_OUTCOME_UNKNOWN -> 503;
             default -> 409;
         };
-        exchange.auditKey(exchange.pathParam("volume"), request.getRoot() + "*", "",
-                error == MountError.MOUNT_ERROR_DENIED ? RequestOutcome.refused(status, "the mount may not make this change") : RequestOutcome.of(status));
+        exchange.auditKey(
+                exchange.pathParam("volume"),
+                request.getRoot() + "*",
+                "",
+                error == MountError.MOUNT_ERROR_DENIED
+                        ? RequestOutcome.refused(status, "the mount may not make this change")
+                        : RequestOutcome.of(status));
     }
 
     private static MountResponse refusal(MountError error, String message) {

@@ -17,7 +17,12 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public final class AuditDetails {
     /** A key of a request for many. An empty operation and a null outcome stand for those of the request. */
-    record Key(String volume, String key, String version, String operation, @Nullable RequestOutcome outcome) {}
+    record Key(
+            String volume,
+            String key,
+            String version,
+            String operation,
+            @Nullable RequestOutcome outcome) {}
 
     final List<Key> keys = new ArrayList<>();
     final List<String> options = new ArrayList<>();

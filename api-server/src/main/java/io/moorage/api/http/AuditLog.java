@@ -109,12 +109,7 @@ public final class AuditLog {
             return;
         }
         AuditLine own = new AuditLine(
-                exchange.action(),
-                details.operation,
-                names.path(exchange),
-                names.resource(exchange),
-                "",
-                outcome);
+                exchange.action(), details.operation, names.path(exchange), names.resource(exchange), "", outcome);
         if (root != exchange && !isCallWritten(exchange, own, root.audit().calls)) {
             return;
         }
@@ -173,22 +168,18 @@ public final class AuditLog {
             AuditOutcome outcome =
                     outcomeOfKey(key.outcome(), exchange, own, isOwnRule ? names.decision(authorizer) : null);
             String operation = key.operation().isEmpty() ? own.operation() : key.operation();
-            lines.add(new AuditLine(
-                    own.action(),
-                    operation,
-                    own.path(),
-                    names.shown(scope),
-                    key.version(),
-                    outcome));
+            lines.add(new AuditLine(own.action(), operation, own.path(), names.shown(scope), key.version(), outcome));
         }
         return lines;
     }
 
     /** A key that has stated no outcome shares that of its request. */
-    private static AuditOutcome outcomeOfKey(RequestOutcome stated, HttpExchange exchange, AuditLine own, Decision decision) {
+    private static AuditOutcome outcomeOfKey(
+            RequestOutcome stated, HttpExchange exchange, AuditLine own, Decision decision) {
         return stated == null && own.status() >= 400
                 ? own.outcome()
-                : AuditOutcome.ofKey(stated == null ? RequestOutcome.of(own.status()) : stated, exchange.audit().isChange, decision);
+                : AuditOutcome.ofKey(
+                        stated == null ? RequestOutcome.of(own.status()) : stated, exchange.audit().isChange, decision);
     }
 
     private void writeOrOmit(HttpExchange exchange, HttpExchange root, AuditLine line) {

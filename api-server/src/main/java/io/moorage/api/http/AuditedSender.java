@@ -36,7 +36,9 @@ record AuditedSender(String user, String person, String issuer, String claimedPe
         if (cause instanceof KeyRefusal key) {
             String id = key.accessKeyId();
             SignIn session = key.session();
-            String owner = session.usedToken() ? session.name() : ownerOf(session.name().isEmpty() ? id : session.name(), ownerOfKey);
+            String owner = session.usedToken()
+                    ? session.name()
+                    : ownerOf(session.name().isEmpty() ? id : session.name(), ownerOfKey);
             String credential =
                     owner.isEmpty() && !GENERATED_ID.matcher(id).matches() ? "unknown access key" : "access key " + id;
             return new AuditedSender("", key.isProven() ? owner : "", "", key.isProven() ? "" : owner, credential);

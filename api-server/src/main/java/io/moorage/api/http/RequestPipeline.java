@@ -227,7 +227,9 @@ public final class RequestPipeline {
             InternalRequest.markRateLimited(context);
             answer(
                     exchange,
-                    frontEnd.rateLimited(Reasons.of(e)).refusedBy(Reasons.of(e)).header("Retry-After", Long.toString(e.retryAfterSeconds())));
+                    frontEnd.rateLimited(Reasons.of(e))
+                            .refusedBy(Reasons.of(e))
+                            .header("Retry-After", Long.toString(e.retryAfterSeconds())));
         } catch (HttpError e) {
             answer(exchange, e);
         } catch (MoorageException e) {
@@ -286,7 +288,9 @@ public final class RequestPipeline {
     }
 
     private HttpError overloaded() {
-        return frontEnd.error(FrontEnd.Failure.OVERLOADED).endsAs(RequestOutcome.Kind.FAILED).header("Retry-After", "1");
+        return frontEnd.error(FrontEnd.Failure.OVERLOADED)
+                .endsAs(RequestOutcome.Kind.FAILED)
+                .header("Retry-After", "1");
     }
 
     private HttpError otherError(HttpExchange exchange, Throwable failure) {

@@ -144,7 +144,8 @@ final class KubernetesVolumes implements VolumeSettings {
             return watch.volume(name).stream();
         }
         String start = name.substring(0, name.length() - 1);
-        return watch.volumes().stream().filter(volume -> volume.getMetadata().getName().startsWith(start));
+        return watch.volumes().stream()
+                .filter(volume -> volume.getMetadata().getName().startsWith(start));
     }
 
     @Override

@@ -175,7 +175,9 @@ public final class RestFrontEnd implements RequestPipeline.FrontEnd {
         } else {
             exchange.setAuthorizer(authorizer);
         }
-        if (!route.permission().admits(principal) && route.method().equals(HandlerType.POST) && route.path().equals("/storage/users")) {
+        if (!route.permission().admits(principal)
+                && route.method().equals(HandlerType.POST)
+                && route.path().equals("/storage/users")) {
             auditNameOfNewUser(exchange);
         }
         route.permission().check(exchange.authorizer());

@@ -106,7 +106,8 @@ final class MinioRoutes {
         } else {
             return;
         }
-        throw S3Exception.denied("this is the S3 port", "Access Denied: this is the S3 port of Moorage; " + remedy + ".");
+        throw S3Exception.denied(
+                "this is the S3 port", "Access Denied: this is the S3 port of Moorage; " + remedy + ".");
     }
 
     static void probe(HttpExchange exchange, HealthApi health) throws IOException {

@@ -112,8 +112,10 @@ public final class Authorizer {
         }
 
         private static Decision byGrant(AccessGrant grant, User user) {
-            AccessGrant hidden = grant.prefix().isEmpty() ? grant : new AccessGrant(grant.volume(), "...", grant.access());
-            return new Decision(true, "grant " + grant + " of " + user.name(), "grant " + hidden + " of " + user.name());
+            AccessGrant hidden =
+                    grant.prefix().isEmpty() ? grant : new AccessGrant(grant.volume(), "...", grant.access());
+            return new Decision(
+                    true, "grant " + grant + " of " + user.name(), "grant " + hidden + " of " + user.name());
         }
     }
 

@@ -218,13 +218,11 @@ final class AuthorizedKv implements Kv {
     private void checkLease(long lease, Permission permission) {
         authorizer.checkWritesAnywhere(volume);
         if (!authorizer.allows(permission, Scope.below(volume, ""))) {
-            kv.get()
-                    .lease(lease, CallOptions.DEFAULT)
-                    .ifPresent(view -> {
-                        checkKeysOf(view, key -> authorizer.allows(permission, Scope.key(volume, key)));
-                        // Gives the audit log the rule that has allowed the request.
-                        view.keys().stream().findFirst().ifPresent(key -> authorizer.check(permission, Scope.key(volume, key)));
-                    });
+            kv.get().lease(lease, CallOptions.DEFAULT).ifPresent(view -> {
+                checkKeysOf(view, key -> authorizer.allows(permission, Scope.key(volume, key)));
+                // Gives the audit log the rule that has allowed the request.
+                view.keys().stream().findFirst().ifPresent(key -> authorizer.check(permission, Scope.key(volume, key)));
+            });
         }
     }
 

@@ -140,8 +140,8 @@ public record AuthorizedVolumes(VolumeAccess volumes) {
             exchange.authorizer().checkWritesAnywhere(volume);
             try {
                 volumes.plane()
-                    .createVolume(
-                            new VolumeRequest(volume, 0, 0, 0, Consistency.CONSISTENCY_UNSPECIFIED, Map.of(), ""));
+                        .createVolume(
+                                new VolumeRequest(volume, 0, 0, 0, Consistency.CONSISTENCY_UNSPECIFIED, Map.of(), ""));
             } catch (MoorageException e) {
                 // /is_leader answers this failure with the status 200.
                 exchange.audit().setFailure(Problem.of(e));

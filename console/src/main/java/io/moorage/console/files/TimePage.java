@@ -58,7 +58,8 @@ public record TimePage(
         }
         FileAddress address = readable(visit, FileAddress.of(visit));
         VolumeInfo volume = VolumeFacts.find(visit, address.volume())
-                .orElseThrow(() -> Problem.forbidden("no grant shows the volume",
+                .orElseThrow(() -> Problem.forbidden(
+                        "no grant shows the volume",
                         "earlier states need a grant for the volume '" + address.volume()
                                 + "'; ask an administrator for one"));
         List<SnapshotInfo> snapshots =

@@ -134,8 +134,7 @@ public final class Logins {
      * @throws Problem 503 if only the cookie of this browser could be deleted
      */
     Login end(Visit visit) {
-        Login login =
-                login(visit).orElseThrow(() -> Problem.unauthenticated("the login has ended already"));
+        Login login = login(visit).orElseThrow(() -> Problem.unauthenticated("the login has ended already"));
         setCookie(visit, "login", "", Duration.ZERO);
         try {
             signOuts.add(login);

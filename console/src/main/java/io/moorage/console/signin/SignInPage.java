@@ -141,7 +141,8 @@ public final class SignInPage {
             Logins.setCookie(visit, "attempt", "", Duration.ZERO);
             if (visit.fields().has("error")) {
                 throw refused("the issuer refused the sign-in: " + visit.param("error") + " "
-                        + visit.param("error_description")).refusedBy("the issuer refused the sign-in");
+                                + visit.param("error_description"))
+                        .refusedBy("the issuer refused the sign-in");
             }
             begin(visit, flow.complete(pending.attempt(), visit.required("code")));
             visit.redirect(pending.next());

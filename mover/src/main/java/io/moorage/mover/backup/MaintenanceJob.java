@@ -132,9 +132,12 @@ public final class MaintenanceJob extends RepositoryJob {
                     work.getKeep(),
                     ZoneId.of(work.getTimeZone())));
         }
-        Maintenance maintenance = new Maintenance(repository, backup -> DeletionLog.record(
-                "deleted backup " + backup.id() + " of " + Reasons.foreign(String.join(", ", backup.paths())) + ", taken at " + backup.at(),
-                "spec.keep of ScheduledBackup " + work.getSchedule()));
+        Maintenance maintenance = new Maintenance(
+                repository,
+                backup -> DeletionLog.record(
+                        "deleted backup " + backup.id() + " of " + Reasons.foreign(String.join(", ", backup.paths()))
+                                + ", taken at " + backup.at(),
+                        "spec.keep of ScheduledBackup " + work.getSchedule()));
         return new Attempt(maintenance, maintenance.daily(expired, previous, now, work.getVerifyDays()), false);
     }
 

@@ -28,7 +28,8 @@ final class AbandonedRestores {
             if (!hasPartSince(hidden, directory, now.minus(MAX_IDLE))) {
                 hidden.deleteWholeTree(directory, PAGE, CallOptions.DEFAULT);
                 DeletionLog.record(
-                        "deleted the parts of a half-restored file in volume " + volume.volume().name(),
+                        "deleted the parts of a half-restored file in volume "
+                                + volume.volume().name(),
                         "no restore has continued it for " + MAX_IDLE.toDays() + " days");
             }
         }

@@ -38,7 +38,8 @@ final class LifecycleScan {
     /** Appended to a prefix, it sorts after every key with that prefix. */
     private static final String LAST = Character.toString(Character.MAX_CODE_POINT);
 
-    private static final Cause UPLOAD_WITHOUT_RULE = new Cause(Kind.UPLOAD, "uploads expire after " + LifecycleEvaluation.DAYS_OF_UPLOADS_WITHOUT_RULE + " days");
+    private static final Cause UPLOAD_WITHOUT_RULE = new Cause(
+            Kind.UPLOAD, "uploads expire after " + LifecycleEvaluation.DAYS_OF_UPLOADS_WITHOUT_RULE + " days");
 
     /** What the versions of a key that were examined so far mean for its older ones, which may be on the next page. */
     private static final class OpenKey {
@@ -237,8 +238,15 @@ final class LifecycleScan {
     }
 
     private boolean deleteVersion(Entry entry, Cause cause) {
-        return attempt(entry.getKey(), cause, () -> store.versions()
-                .deleteVersion(entry.getKey(), VersionedStore.version(entry.getVersion()), false, CallOptions.DEFAULT));
+        return attempt(
+                entry.getKey(),
+                cause,
+                () -> store.versions()
+                        .deleteVersion(
+                                entry.getKey(),
+                                VersionedStore.version(entry.getVersion()),
+                                false,
+                                CallOptions.DEFAULT));
     }
 
     /** Returns false if the version is locked or mounted exclusively, or was replaced in the meantime. */

@@ -82,7 +82,8 @@ final class ScanDeletions {
             singleLines++;
             DeletionLog.record("deleted " + cause.kind.noun + " " + quoted(key), cause.rule);
         } else {
-            unwritten.merge(cause, new Range(1, key, key), (range, one) -> new Range(range.count + 1, range.first, key));
+            unwritten.merge(
+                    cause, new Range(1, key, key), (range, one) -> new Range(range.count + 1, range.first, key));
         }
     }
 

@@ -404,7 +404,10 @@ class RepositoryJobsTest {
             assertRestores(latest, files);
         }
         assertThat(storedIds()).containsExactlyInAnyOrder(latest, manual, ofLostVolume);
-        assertThat(deletions.lines()).isNotEmpty().allMatch(line -> line.endsWith("rule: spec.keep of ScheduledBackup nightly") && !line.contains(latest));
+        assertThat(deletions.lines())
+                .isNotEmpty()
+                .allMatch(
+                        line -> line.endsWith("rule: spec.keep of ScheduledBackup nightly") && !line.contains(latest));
     }
 
     @Test

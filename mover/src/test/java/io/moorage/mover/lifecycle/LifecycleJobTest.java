@@ -184,7 +184,8 @@ class LifecycleJobTest {
     void eachDeletionIsLoggedWithItsRule() throws IOException {
         enableVersioning();
         putAll("old/it's\u2028", "stays");
-        ExpiryRule current = rule().setId("a").setPrefix("old/").setExpirationDays(1).build();
+        ExpiryRule current =
+                rule().setId("a").setPrefix("old/").setExpirationDays(1).build();
         ExpiryRule noncurrent = rule().setId("b").setNoncurrentDays(1).build();
         for (int scan = 0; scan < 2; scan++) {
             assignAfter(Duration.ofDays(3), noncurrent, current);
@@ -217,7 +218,11 @@ class LifecycleJobTest {
             scan.add(cause, "k" + i);
         }
         scan.flush();
-        assertThat(deletions.lines().subList(ScanDeletions.MAX_SINGLE_LINES - 1, deletions.lines().size()))
+        assertThat(deletions
+                        .lines()
+                        .subList(
+                                ScanDeletions.MAX_SINGLE_LINES - 1,
+                                deletions.lines().size()))
                 .containsExactly(
                         "deleted file 'v:k999'; rule: spec.lifecycle 'r'",
                         "deleted 59000 files from 'v:k1000' to 'v:k59999'; rule: spec.lifecycle 'r'",

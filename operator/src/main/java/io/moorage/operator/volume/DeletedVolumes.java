@@ -345,7 +345,8 @@ public final class DeletedVolumes {
                     .flatMap(catalog -> catalog.group(group))
                     .ifPresent(volumes -> volumes.remove(volume.getId()));
             DeletionLog.record(
-                    "deleted the data of Volume " + namespace() + "/" + name + ", with " + volume.getUsage().getEntries() + " entries",
+                    "deleted the data of Volume " + namespace() + "/" + name + ", with "
+                            + volume.getUsage().getEntries() + " entries",
                     force
                             ? "deletionPolicy Delete, after spec.keepDeletedFor and the history window have passed"
                             : "a deleted Volume that is empty or an unfinished clone is not kept");
@@ -375,7 +376,8 @@ public final class DeletedVolumes {
                     operations.releaseAfter(group, snapshot.getVolumeId(), snapshot.getName(), keep);
                 }
                 DeletionLog.record(
-                        "the state of the deleted snapshot " + snapshot.getName() + " in namespace " + namespace() + " is released at " + now.plus(keep),
+                        "the state of the deleted snapshot " + snapshot.getName() + " in namespace " + namespace()
+                                + " is released at " + now.plus(keep),
                         "spec.keepDeletedFor");
             }
         }

@@ -106,7 +106,8 @@ final class ScheduledSnapshots {
             release.accept(snapshot);
             kubernetes.resource(snapshot).delete();
             DeletionLog.record(
-                    "deleted Snapshot " + Cache.metaNamespaceKeyFunc(snapshot) + " of Volume " + volume.getMetadata().getName(),
+                    "deleted Snapshot " + Cache.metaNamespaceKeyFunc(snapshot) + " of Volume "
+                            + volume.getMetadata().getName(),
                     fieldOf(volume) + ".keep");
             events.normal(
                     volume,

@@ -129,11 +129,7 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
             return delete(snapshot, context, Reason.STATE_LOST, "its state is gone");
         }
         if (isOrphan && lifecycle.isDataDeleted(snapshot, name -> findCluster(snapshot, name, context))) {
-            return delete(
-                    snapshot,
-                    context,
-                    Reason.VOLUME_DELETED,
-                    "the data of its Volume was deleted");
+            return delete(snapshot, context, Reason.VOLUME_DELETED, "the data of its Volume was deleted");
         }
         return write(snapshot, step, step.status(snapshot, now), isOrphan, now);
     }
@@ -191,8 +187,7 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
     }
 
     /** Frees the space at once; after a deletion by others it stays for spec.keepDeletedFor of the StorageCluster. */
-    private UpdateControl<Snapshot> delete(
-            Snapshot snapshot, Context<Snapshot> context, Reason reason, String why) {
+    private UpdateControl<Snapshot> delete(Snapshot snapshot, Context<Snapshot> context, Reason reason, String why) {
         events.normal(snapshot, reason, "deleting it, because " + why);
         if (isClusterWide(snapshot)) {
             clusterWide.release(snapshot, name -> findCluster(snapshot, name, context), context.getClient());

@@ -115,7 +115,8 @@ class SnapshotReconcilerTest {
         awaitGone("s");
         assertThat(nodes.pins(group)).isEmpty();
         assertThat(kubernetes.events("s")).contains("Created", "Expired");
-        await().untilAsserted(() -> assertThat(deletions.lines()).anyMatch(line -> line.endsWith("/s; rule: it is older than spec.expireAfter")));
+        await().untilAsserted(() -> assertThat(deletions.lines())
+                .anyMatch(line -> line.endsWith("/s; rule: it is older than spec.expireAfter")));
     }
 
     @Test

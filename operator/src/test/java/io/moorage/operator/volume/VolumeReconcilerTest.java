@@ -617,7 +617,9 @@ class VolumeReconcilerTest {
         assertThat(snapshots()).as("those of the former schedule stay").hasSize(3);
         edit("v", spec -> spec.snapshots(daily.suspend(true).build()));
         await().atMost(PATIENCE).until(() -> get("v").getStatus().nextSnapshotTime() == null);
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(deletions.lines()).anyMatch(line -> line.endsWith("/former-0 of Volume v; rule: spec.snapshots.keep")));
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(deletions.lines())
+                        .anyMatch(line -> line.endsWith("/former-0 of Volume v; rule: spec.snapshots.keep")));
     }
 
     @Test

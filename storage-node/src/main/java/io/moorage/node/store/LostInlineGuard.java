@@ -28,7 +28,8 @@ public final class LostInlineGuard {
     private LostInlineGuard() {}
 
     public static boolean concerns(Command command) {
-        return MountShare.mayOccurIn(command.getMount().getCall()) || !shares(command).isEmpty();
+        return MountShare.mayOccurIn(command.getMount().getCall())
+                || !shares(command).isEmpty();
     }
 
     private static List<Share> ofMount(StoreView view, Command command) {
@@ -38,7 +39,8 @@ public final class LostInlineGuard {
         try {
             return MountShare.find(
                             command.getMount().getCall(),
-                            query -> view.readTree(request.setCall(query).build()).getResponse())
+                            query -> view.readTree(request.setCall(query).build())
+                                    .getResponse())
                     .map(share -> List.of(new Share(share.source(), NEWEST, 0, share.target(), false)))
                     .orElse(List.of());
         } catch (Refusal e) {

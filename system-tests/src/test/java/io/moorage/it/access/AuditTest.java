@@ -221,12 +221,15 @@ class AuditTest {
     void aFailedUploadShowsTheSettingThatItHasChanged() throws Exception {
         S3Fixture.volume("audit-acl");
         AwsBasicCredentials admin = AwsBasicCredentials.create(TestUsers.ADMIN.id(), TestUsers.ADMIN.secret());
-        String controls = "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership></Rule></OwnershipControls>";
-        assertThat(signed(TestUsers.ADMIN, "s3", "PUT", "audit-acl?ownershipControls", controls)).isEqualTo(200);
+        String controls =
+                "<OwnershipControls><Rule><ObjectOwnership>ObjectWriter</ObjectOwnership></Rule></OwnershipControls>";
+        assertThat(signed(TestUsers.ADMIN, "s3", "PUT", "audit-acl?ownershipControls", controls))
+                .isEqualTo(200);
         String[] headers = {"x-amz-acl", "public-read", "If-Match", "\"other\""};
         for (String outcome : List.of("partly", "failed")) {
             lines.clear();
-            assertThat(SecretsScene.signed(admin, "s3", "PUT", "audit-acl/k", "x", headers)).startsWith("404");
+            assertThat(SecretsScene.signed(admin, "s3", "PUT", "audit-acl/k", "x", headers))
+                    .startsWith("404");
             awaitLine("'resource':'audit-acl:k'", "'outcome':'" + outcome);
             assertThat(lines.toString().contains("publicObjects")).isEqualTo(outcome.equals("partly"));
         }
@@ -244,11 +247,15 @@ class AuditTest {
                   {"volume": "audit", "prefix": "menus/", "access": "ReadOnly"}]}""";
         try (AuditOracle oracle = oracle()) {
             oracle.secret("layoffs");
-            Call change = oracle.call("grants", () -> rest.send("PATCH", "/storage/users/audit-clerk", grants).statusCode());
+            Call change = oracle.call(
+                    "grants",
+                    () -> rest.send("PATCH", "/storage/users/audit-clerk", grants)
+                            .statusCode());
             assertThat(change.lines().toString()).contains("audit-sealed", "menus/");
             for (String path : List.of("layoffs/a", "layoffs-2/a", "layoffs/?recursive")) {
                 for (Callable<Integer> deletion : List.<Callable<Integer>>of(
-                        () -> clerk.send("DELETE", "/storage/volumes/audit-sealed/files/" + path, null).statusCode(),
+                        () -> clerk.send("DELETE", "/storage/volumes/audit-sealed/files/" + path, null)
+                                .statusCode(),
                         () -> signed(key, "s3", "DELETE", "audit-sealed/" + path.replace("?recursive", ""), ""))) {
                     assertThat(oracle.call(path, deletion).field("rule")).contains("grant", "audit-sealed");
                 }
@@ -261,14 +268,22 @@ class AuditTest {
     @Test
     void aRefusalNamesNoKeyThatItsSenderHasNotNamed() throws Exception {
         AccessKey key = S3Fixture.users()
-                .create("audit-tenant", ClusterRole.NONE, List.of(new AccessGrant("audit", "mine/", AccessGrant.Access.READ_WRITE)));
+                .create(
+                        "audit-tenant",
+                        ClusterRole.NONE,
+                        List.of(new AccessGrant("audit", "mine/", AccessGrant.Access.READ_WRITE)));
         RestClient tenant = new RestClient(S3Fixture.api().toString(), TestUsers.basic(key));
-        String lease = RestClient.json(rest.send("POST", "/leases/audit", "{\"ttlMs\":60000}")).required("lease").asText();
+        String lease = RestClient.json(rest.send("POST", "/leases/audit", "{\"ttlMs\":60000}"))
+                .required("lease")
+                .asText();
         assertStatus(rest.send("PUT", "/kv/audit/theirs?lease=" + lease, "1"), 201);
         try (AuditOracle oracle = oracle()) {
             oracle.secret("theirs");
             oracle.expectRefusal(
-                    oracle.call("a lease", () -> tenant.send("DELETE", "/leases/audit/" + lease, null).statusCode()),
+                    oracle.call(
+                            "a lease",
+                            () -> tenant.send("DELETE", "/leases/audit/" + lease, null)
+                                    .statusCode()),
                     "audit-tenant",
                     "audit");
         } finally {

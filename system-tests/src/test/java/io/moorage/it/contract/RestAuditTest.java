@@ -99,7 +99,8 @@ class RestAuditTest {
             assertStatus(admin.send("PUT", "/storage/volumes/v/files/d/a", "first"), 201);
             Call failed = oracle.call(
                     "a malformed read, which creates the default volume",
-                    () -> admin.send("GET", "/get_commits_since?since_index=x", null).statusCode());
+                    () -> admin.send("GET", "/get_commits_since?since_index=x", null)
+                            .statusCode());
             oracle.expect(failed, failed.field("outcome").equals("partly"), "the outcome partly");
             assertStatus(admin.send("DELETE", "/storage/volumes/kv?force=true", null), 204);
             Call first = oracle.call(

@@ -49,8 +49,9 @@ public final class S3Signatures {
         RequestHead signed = head.withQueryAsHeaders(name -> true);
         SignatureV2 claim = isInHeader ? SignatureV2.fromHeader(authorization, signed) : SignatureV2.fromQuery(signed);
         return version4.guarded(client, claim.accessKeyId(), () -> {
-            Signer signer =
-                    version4.signer(claim.accessKeyId(), signed.headers().first(SignatureV4Verifier.SECURITY_TOKEN),
+            Signer signer = version4.signer(
+                    claim.accessKeyId(),
+                    signed.headers().first(SignatureV4Verifier.SECURITY_TOKEN),
                     secret -> claim.verify(secret, signed, pathsOfVersion2(head, address)));
             return new Authentication(signer.principal(), SignatureV4Verifier.payloadWithoutSignedChunks(head));
         });
@@ -60,7 +61,8 @@ public final class S3Signatures {
     public static S3Exception refused(S3Exception failure) {
         if (failure.getCause() == null) {
             // The message may quote the credentials.
-            failure.refusedBy("the signature is missing or malformed: " + failure.code().code());
+            failure.refusedBy(
+                    "the signature is missing or malformed: " + failure.code().code());
         }
         return failure;
     }
@@ -101,11 +103,12 @@ public final class S3Signatures {
         String policy = SignatureV4Verifier.requiredField(fields, "policy");
         String signature = SignatureV4Verifier.requiredField(fields, "signature");
         return version4.guarded(client, id, () -> {
-            Signer signer = version4.signer(id, Optional.ofNullable(fields.get(SignatureV4Verifier.SECURITY_TOKEN)), secret -> {
-            if (!SignatureV4.matches(SignatureV2.sign(secret, policy), signature)) {
-                throw SignatureV4Verifier.mismatch(id, policy, signature);
-            }
-            });
+            Signer signer =
+                    version4.signer(id, Optional.ofNullable(fields.get(SignatureV4Verifier.SECURITY_TOKEN)), secret -> {
+                        if (!SignatureV4.matches(SignatureV2.sign(secret, policy), signature)) {
+                            throw SignatureV4Verifier.mismatch(id, policy, signature);
+                        }
+                    });
             return signer.principal();
         });
     }

@@ -130,12 +130,18 @@ public final class SignatureV4Verifier {
         return guarded(client, claim.credential().accessKeyId(), missingHeaders(head, claim), () -> {
             checkSkew(head, claim.signedAt(), claim.timestamp());
             checkSignedHeaders(head, claim);
-            return signer(claim.credential().accessKeyId(), head.headers().first(SECURITY_TOKEN), secret -> verifySignature(
-                    head,
-                    paths,
-                    claim,
-                    SignatureV4.signingKey(secret, claim.credential().scope()),
-                    List.of(HexFormat.of().formatHex(Hashes.newSha256().digest(body))))).key();
+            return signer(
+                            claim.credential().accessKeyId(),
+                            head.headers().first(SECURITY_TOKEN),
+                            secret -> verifySignature(
+                                    head,
+                                    paths,
+                                    claim,
+                                    SignatureV4.signingKey(
+                                            secret, claim.credential().scope()),
+                                    List.of(HexFormat.of()
+                                            .formatHex(Hashes.newSha256().digest(body)))))
+                    .key();
         });
     }
 
@@ -487,7 +493,10 @@ public final class SignatureV4Verifier {
             }
         };
         Optional<String> token = Optional.ofNullable(fields.get(SECURITY_TOKEN));
-        return guarded(client, credential.accessKeyId(), () -> signer(credential.accessKeyId(), token, checkSignature).principal());
+        return guarded(
+                client,
+                credential.accessKeyId(),
+                () -> signer(credential.accessKeyId(), token, checkSignature).principal());
     }
 
     private static void checkFormDate(String date, Credential credential) {

@@ -143,7 +143,8 @@ public final class AccessControlLists {
             }
         }
         if (acl.isPublic() && bucket.blocks(PublicAccessBlock::blockPublicAcls)) {
-            throw S3Exception.denied("BlockPublicAcls",
+            throw S3Exception.denied(
+                    "BlockPublicAcls",
                     "The ACL is public, which BlockPublicAcls of the bucket or of the cluster forbids.");
         }
     }

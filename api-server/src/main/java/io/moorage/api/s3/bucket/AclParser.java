@@ -138,7 +138,8 @@ record AclParser(String owner, String bucketOwner, Supplier<List<String>> users)
 
     private void checkOwner(String id) {
         if (!id.isEmpty() && !isId(id, owner.equals(Acl.BUCKET_OWNER) ? bucketOwner : owner)) {
-            throw S3Exception.denied("an ACL cannot change the owner",
+            throw S3Exception.denied(
+                    "an ACL cannot change the owner",
                     "An ACL cannot change the owner; send the Owner that reading the ACL returns.");
         }
     }

@@ -165,7 +165,9 @@ public final class Authorization {
             Authorizer authorizer = exchange.http().authorizer();
             throw authorizer.mayOwn(name)
                             && exchange.principal().sessionPolicy().isEmpty()
-                    ? new S3Exception(S3ErrorCode.BUCKET_ALREADY_EXISTS).with("BucketName", name).refusedBy("")
+                    ? new S3Exception(S3ErrorCode.BUCKET_ALREADY_EXISTS)
+                            .with("BucketName", name)
+                            .refusedBy("")
                     : denied("");
         }
     }

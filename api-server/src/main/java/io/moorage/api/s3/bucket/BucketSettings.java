@@ -360,7 +360,8 @@ public final class BucketSettings {
         BucketPolicy policy = BucketPolicy.parse(json, bucket.name());
         PolicyReview.checkCanMatch(policy);
         if (policy.isPublic() && bucket.blocks(PublicAccessBlock::blockPublicPolicy)) {
-            throw S3Exception.denied("BlockPublicPolicy",
+            throw S3Exception.denied(
+                    "BlockPublicPolicy",
                     "The policy allows public access, which BlockPublicPolicy of the bucket or of the cluster forbids.");
         }
         change(exchange, bucket, spec -> spec.policy(json));

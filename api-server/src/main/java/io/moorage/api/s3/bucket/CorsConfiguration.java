@@ -119,10 +119,11 @@ public record CorsConfiguration(List<CorsRule> rules) {
         registry.cors(exchange.target().bucket())
                 .flatMap(cors -> cors.preflight(origin, method, requestHeaders))
                 .orElseThrow(() -> new S3Exception(
-                        S3ErrorCode.ACCESS_FORBIDDEN,
-                        "CORSResponse: This CORS request is not allowed. This is usually because the evalution of Origin,"
-                                + " request method / Access-Control-Request-Method or Access-Control-Request-Headers are"
-                                + " not whitelisted by the resource's CORS spec.").refusedBy("the CORS rules of the bucket"))
+                                S3ErrorCode.ACCESS_FORBIDDEN,
+                                "CORSResponse: This CORS request is not allowed. This is usually because the evalution of Origin,"
+                                        + " request method / Access-Control-Request-Method or Access-Control-Request-Headers are"
+                                        + " not whitelisted by the resource's CORS spec.")
+                        .refusedBy("the CORS rules of the bucket"))
                 .forEach(exchange::setHeader);
         exchange.respond(200);
     }

@@ -86,7 +86,8 @@ public record ObjectRetention(Mode mode, Instant until) {
         boolean sameMode = after.isPresent() && after.get().mode() == mode;
         boolean bypassed = mode == Mode.GOVERNANCE && bypassGovernance;
         if (!bypassed && !(notShorter && sameMode)) {
-            throw S3Exception.denied(RequestOutcome.OBJECT_LOCK, "Access Denied because object protected by object lock.");
+            throw S3Exception.denied(
+                    RequestOutcome.OBJECT_LOCK, "Access Denied because object protected by object lock.");
         }
     }
 

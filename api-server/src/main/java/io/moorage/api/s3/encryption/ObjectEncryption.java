@@ -301,7 +301,8 @@ public final class ObjectEncryption {
                 return new Unlocked(info, null);
             }
             ObjectKey key = unwrap(info, customer)
-                    .orElseThrow(() -> S3Exception.denied("the encryption key is not that of the object",
+                    .orElseThrow(() -> S3Exception.denied(
+                            "the encryption key is not that of the object",
                             "Access Denied: the provided encryption key is not the key of this object."));
             if (info.encryptedSize() != entry.getSize()) {
                 throw new S3Exception(

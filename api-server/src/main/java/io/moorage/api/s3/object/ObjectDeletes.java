@@ -101,8 +101,7 @@ public final class ObjectDeletes implements AutoCloseable {
                 exchange.header("If-Match"),
                 exchange.dateHeader("x-amz-if-match-last-modified-time"),
                 exchange.header(IF_SIZE).map(ObjectDeletes::size));
-        deletion.version()
-                .ifPresent(version -> exchange.http().auditKey(bucket.name(), deletion.key(), version, null));
+        deletion.version().ifPresent(version -> exchange.http().auditKey(bucket.name(), deletion.key(), version, null));
         Outcome outcome = delete(bucket, deletion, Authorization.bypassesGovernance(exchange));
         outcome.version().or(outcome::marker).ifPresent(version -> exchange.setHeader("x-amz-version-id", version));
         if (outcome.marker().isPresent()) {

@@ -196,7 +196,8 @@ public final class ObjectSettings {
             throw new S3Exception(
                             S3ErrorCode.INVALID_OBJECT_STATE,
                             "Restore is not allowed for the object's current storage class")
-                    .with("StorageClass", object.storageClass()).refusedBy("the storage class of the object");
+                    .with("StorageClass", object.storageClass())
+                    .refusedBy("the storage class of the object");
         }
         long untilMs =
                 Instant.now().plus(Duration.ofDays(restoreDays(body(exchange)))).toEpochMilli();

@@ -151,7 +151,9 @@ public final class SecurityTokenService {
             http.context().contentType(CONTENT_TYPE);
             http.context().result(response.bytes());
         } catch (LimitExceededException e) {
-            throw new StsException(400, "Throttling", Reasons.of(e)).refusedBy(Reasons.of(e)).header("Retry-After", Long.toString(e.retryAfterSeconds()));
+            throw new StsException(400, "Throttling", Reasons.of(e))
+                    .refusedBy(Reasons.of(e))
+                    .header("Retry-After", Long.toString(e.retryAfterSeconds()));
         } catch (S3Exception e) {
             throw StsException.of(e);
         } catch (MoorageException e) {

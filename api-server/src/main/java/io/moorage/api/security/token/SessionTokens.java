@@ -236,7 +236,8 @@ public final class SessionTokens {
      * @param checkSignature throws unless the sender has the session's secret. It runs before any refusal that names the person, because
      *     the token travels with each request and proves nothing by itself
      */
-    public Session verify(String accessKeyId, String token, BiConsumer<String, SignIn> checkSignature) throws InvalidTokenException {
+    public Session verify(String accessKeyId, String token, BiConsumer<String, SignIn> checkSignature)
+            throws InvalidTokenException {
         JWTClaimsSet claims = decrypt(token, UnaryOperator.identity());
         try {
             if (!accessKeyId.equals(claims.getJWTID())) {

@@ -80,7 +80,9 @@ class LifecycleTest {
             {"<Filter><And><Prefix>b</Prefix>" + tag.formatted("log") + "</And></Filter>", false},
             {"<Filter><And><Prefix>a</Prefix>" + tag.formatted("log") + "</And></Filter>", true},
         }) {
-            assertThat(evaluation(rule((String) filter[0], expire)).expiredBy(object("a", 10), day(20)).isPresent())
+            assertThat(evaluation(rule((String) filter[0], expire))
+                            .expiredBy(object("a", 10), day(20))
+                            .isPresent())
                     .as((String) filter[0])
                     .isEqualTo(filter[1]);
         }
@@ -104,7 +106,8 @@ class LifecycleTest {
         assertThat(evaluation(rule(
                                 "<Filter/>",
                                 "<Expiration><ExpiredObjectDeleteMarker>true</ExpiredObjectDeleteMarker></Expiration>"))
-                        .markerExpiredBy(marker, WRITTEN)).isPresent();
+                        .markerExpiredBy(marker, WRITTEN))
+                .isPresent();
         LifecycleEvaluation days = evaluation(rule("<Filter/>", "<Expiration><Days>1</Days></Expiration>"));
         assertThat(days.markerExpiredBy(marker, day(16))).isEmpty();
         assertThat(days.markerExpiredBy(marker, day(17))).isPresent();
