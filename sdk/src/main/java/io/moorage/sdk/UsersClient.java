@@ -34,15 +34,8 @@ public final class UsersClient {
         return http.send(ApiRequest.of("POST", PATH).json(user), UserInfo.class);
     }
 
-    /** Fails with the code {@code unsafe} if a suspension or a Deny would stop binding a subject that the user loses. */
     public UserInfo update(String name, UserInfo.Changes changes) {
         return http.send(request("PATCH", name, "").json(changes).notIdempotent(), UserInfo.class);
-    }
-
-    /** Like {@link #update}, also if that widens the access of a subject. */
-    public UserInfo forceUpdate(String name, UserInfo.Changes changes) {
-        return http.send(
-                request("PATCH", name, "").query("force", true).json(changes).notIdempotent(), UserInfo.class);
     }
 
     /** Gives a user a new key. The former one works for {@code spec.rotationGrace}, unless it is revoked. */
@@ -50,15 +43,17 @@ public final class UsersClient {
         return http.send(request("POST", name, "/key").query("revoke", revokes).notIdempotent(), UserInfo.class);
     }
 
-    /** Fails with the code {@code unsafe} if a suspension or a Deny would stop binding a subject of the user. */
     public void delete(String name) {
         http.deleteOnce(request("DELETE", name, ""), Void.class, request("GET", name, ""), "not-found");
     }
 
-    /** Like {@link #delete}, also if that widens the access of a subject. */
-    public void forceDelete(String name) {
+    /**
+     * Like {@link #delete}, but fails with the code {@code unsafe} if a suspension or a Deny would stop binding a subject of the user. A
+     * server that lacks this check answers 400, and deletes nothing.
+     */
+    public void deleteUnlessAccessWidens(String name) {
         http.deleteOnce(
-                request("DELETE", name, "").query("force", true), Void.class, request("GET", name, ""), "not-found");
+                request("DELETE", name, "").query("force", false), Void.class, request("GET", name, ""), "not-found");
     }
 
     /** Tells whether a user may read, write or admin a key, a directory, or with "" the whole volume. */

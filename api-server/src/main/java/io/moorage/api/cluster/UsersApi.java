@@ -110,9 +110,12 @@ public final class UsersApi {
         exchange.context().status(204);
     }
 
-    /** Refuses to take subjects from a user if that lifts a suspension or a Deny, unless the request has force=true. */
+    /**
+     * Refuses to take subjects from a user if that lifts a suspension or a Deny, and the request has force=false. A request without the
+     * parameter is carried out, because released programs cannot send it, and a refusal would leave a leaver's user in place.
+     */
     private void checkWidensNothing(HttpExchange exchange, List<Users.Subject> kept, boolean endsSuspension) {
-        if (exchange.flag("force")) {
+        if (exchange.flag("force") || exchange.query("force").isEmpty()) {
             return;
         }
         List<UserInfo> all = users.all().stream().map(UsersApi::json).toList();

@@ -267,7 +267,7 @@ public final class UsersPage {
 
     /** A form has the field force if it has shown the warning. Without it, the API refuses a change that widens access. */
     private static String pathOfChange(Visit visit, String user) {
-        return path(user) + (visit.fields().has("force") ? "?force=true" : "");
+        return path(user) + "?force=" + visit.fields().has("force");
     }
 
     private static String page(String user) {

@@ -77,7 +77,7 @@ class SeveralUsersTest {
             """)
     void aDeletionIsRefusedExactlyIfItLiftsADeny(int status, String whom) throws Exception {
         deny(whom);
-        assertStatus(admin.send("DELETE", "/storage/users/" + own, null), status);
+        assertStatus(admin.send("DELETE", "/storage/users/" + own + "?force=false", null), status);
         assertThat(S3Fixture.users().byName(own).isPresent()).isEqualTo(status == 409);
     }
 
@@ -85,10 +85,10 @@ class SeveralUsersTest {
     void aDeniedUserIsDeletedIfNoOtherUserCanGiveItsSubjectsAccess() throws Exception {
         deny("'Principal': {'AWS': 'OWN'}");
         add(own, List.of(), Subject.Kind.SERVICE_ACCOUNT);
-        assertStatus(admin.send("DELETE", "/storage/users/" + own, null), 204);
+        assertStatus(admin.send("DELETE", "/storage/users/" + own + "?force=false", null), 204);
         add(own, List.of(), Subject.Kind.USER);
         add(staff, List.of(), Subject.Kind.GROUP);
-        assertStatus(admin.send("DELETE", "/storage/users/" + own, null), 204);
+        assertStatus(admin.send("DELETE", "/storage/users/" + own + "?force=false", null), 204);
     }
 
     @Test
@@ -103,9 +103,9 @@ class SeveralUsersTest {
                 .containsPattern("(?s)Before you remove a subject.*" + warning + ".*<dialog id=\"delete\".*" + warning);
         assertThat(S3Fixture.moorage(home, 4, "user", "rm", own)).contains(warning, "--force");
         String both = "{'subjects': [{'kind': 'Group', 'name': '%s'}, {'kind': 'Group', 'name': 'more'}]}";
-        assertStatus(admin.send("PATCH", path, both.formatted(own).replace('\'', '"')), 200);
-        assertStatus(admin.send("PATCH", path, "{\"subjects\": []}"), 409);
-        assertStatus(admin.send("PATCH", path + "?force=true", "{\"subjects\": []}"), 200);
+        assertStatus(admin.send("PATCH", path + "?force=false", both.formatted(own).replace('\'', '"')), 200);
+        assertStatus(admin.send("PATCH", path + "?force=false", "{\"subjects\": []}"), 409);
+        assertStatus(admin.send("PATCH", path, "{\"subjects\": []}"), 200);
 
         add(own, List.of(), Subject.Kind.GROUP);
         S3Fixture.moorage(home, 0, "user", "rm", "--force", own);
