@@ -201,9 +201,7 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
 
     @Override
     public long origin() {
-        // The first read finds that the record is missing, and the next call stores it before it reads.
-        read(ORIGIN.person());
-        return position(ORIGIN.person());
+        return read(ORIGIN.person()).position();
     }
 
     @Override
@@ -241,8 +239,8 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
             try {
                 History history =
                         reader.get(nameOf(person)).map(Versioned::value).orElse(History.EMPTY);
-                if (history.position() == 0 && person.equals(ORIGIN.person())) {
-                    add(ORIGIN);
+                if (history.position() == 0 && person.equals(ORIGIN.person()) && reader.equals(ofLeader)) {
+                    history = tryStoreOrigin();
                 }
                 return remember(person, Optional.of(history));
             } catch (MoorageException e) {
@@ -253,6 +251,19 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
             }
         }
         return remember(person, Optional.empty());
+    }
+
+    /** Returns the stored origin, or an empty history if the volume takes no writes. The cache limits how often this is tried. */
+    private History tryStoreOrigin() {
+        String name = nameOf(ORIGIN.person());
+        try {
+            // Another server may have stored its own first.
+            var unused = ofLeader.put(name, History.EMPTY.with(ORIGIN, System.currentTimeMillis()), 0);
+            return ofLeader.get(name).map(Versioned::value).orElse(History.EMPTY);
+        } catch (MoorageException e) {
+            LOG.debug("cannot store the origin of the suspensions: {}", Reasons.of(e));
+            return History.EMPTY;
+        }
     }
 
     /** A failed or slow read does not replace a later history. */

@@ -1,5 +1,6 @@
 package io.moorage.api.feed;
 
+import io.moorage.client.kv.Position;
 import com.google.protobuf.ByteString;
 import io.moorage.api.config.IpRange;
 import io.moorage.api.errors.Problem;
@@ -55,6 +56,11 @@ public final class WebhookDelivery implements AutoCloseable {
     private static final long IDLE_MS = 300;
     private static final ExponentialBackoff BACK_OFF = ExponentialBackoff.ofSeconds(1, 300);
 
+    private static final Duration IDLE_SAVE_INTERVAL = Duration.ofSeconds(30);
+
+    /** A feed with fewer changes may turn over between two polls. */
+    private static final int SHORT_FEED_CHANGES = 1000;
+
     private static final int THREADS = 8;
 
     private final VolumeAccess volumes;
@@ -77,8 +83,10 @@ public final class WebhookDelivery implements AutoCloseable {
     private final ScheduledThreadPoolExecutor executor;
     private final Set<String> running = ConcurrentHashMap.newKeySet();
 
+    private record PassedFeed(ChangeFeed feed, long nanos) {}
+
     /** For each running webhook, the state of its feed when its progress was last stored without a delivery. */
-    private final Map<String, ChangeFeed> passedFeeds = new ConcurrentHashMap<>();
+    private final Map<String, PassedFeed> passedFeeds = new ConcurrentHashMap<>();
 
     private volatile Lock.Held elected;
     private volatile boolean closed;
@@ -208,6 +216,18 @@ public final class WebhookDelivery implements AutoCloseable {
         }
     }
 
+    /** Whether compaction could soon pass the stored position of an idle webhook. A busy volume must not cost a write for each poll. */
+    private boolean mayBeOvertaken(String name, Optional<Position> stored, ChangeSet set) {
+        PassedFeed last = passedFeeds.get(name);
+        ChangeFeed feed = set.feed();
+        if (last == null || feed.equals(last.feed())) {
+            return last == null;
+        }
+        return feed.getCount() < SHORT_FEED_CHANGES
+                || System.nanoTime() - last.nanos() > IDLE_SAVE_INTERVAL.toNanos()
+                || stored.map(Position::version).orElse(0L) < (feed.getHorizon() + set.next().version()) / 2;
+    }
+
     private long deliver(String name, VolumeRef volume, Webhook webhook, long lastBackoff) {
         String[] path = name.split("/", 3);
 
@@ -254,9 +274,9 @@ public final class WebhookDelivery implements AutoCloseable {
         }
         if (set.changes().isEmpty()) {
             // Moves past the changes of other prefixes too. Otherwise their compaction would look like a gap.
-            if (!set.feed().equals(passedFeeds.get(name)) || set.more() || progress.failures() > 0) {
+            if (mayBeOvertaken(name, webhook.position(progress), set) || set.more() || progress.failures() > 0) {
                 save(name, progress.afterDelivery(set.next().toString(), 0, progress.lastDeliveredAt()), version);
-                passedFeeds.put(name, set.feed());
+                passedFeeds.put(name, new PassedFeed(set.feed(), System.nanoTime()));
             }
             return set.more() ? 0 : IDLE_MS;
         }

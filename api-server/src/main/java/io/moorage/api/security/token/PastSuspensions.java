@@ -31,7 +31,7 @@ public interface PastSuspensions {
     long position(String person);
 
     /**
-     * Returns a number that changes if all histories are lost: 0 if there is none yet, or {@link #UNKNOWN}. A sign-in keeps it, because its
+     * Returns a number that grows if all histories are lost: 0 if there is none yet, or {@link #UNKNOWN}. A sign-in keeps it, because its
      * position means nothing in histories that have begun anew.
      */
     default long origin() {

@@ -204,8 +204,8 @@ public final class SignIns {
 
     /** Only the user that has suspended a person can lift that suspension, and only while it lists the person. */
     private void checkSuspensionsAreLifted(SignIn signIn, List<User> own) throws InvalidTokenException {
-        long origin = signIn.suspensionsOrigin() > 0 ? suspensions.origin() : PastSuspensions.UNKNOWN;
-        if (origin != PastSuspensions.UNKNOWN && origin != signIn.suspensionsOrigin()) {
+        // An earlier origin comes from an outdated cache or replica, and is no sign of a loss.
+        if (signIn.suspensionsOrigin() > 0 && suspensions.origin() > signIn.suspensionsOrigin()) {
             throw InvalidTokenException.refused(
                     signIn,
                     "the volume 'system' has lost the record of suspensions since '" + signIn.name()
