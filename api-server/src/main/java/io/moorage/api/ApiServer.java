@@ -170,6 +170,7 @@ public final class ApiServer implements AutoCloseable {
         AuditLog audit = new AuditLog(
                 config.audit(),
                 settings::mayBeEncrypted,
+                settings::isKnownToBePlain,
                 id -> users.find(id).map(key -> key.user().name()).orElse(""));
         SSLContext tls = config.server().tlsDirectory() == null ? null : tlsForClients(config, resources);
         memory = new RequestMemory(config.limits());

@@ -26,7 +26,7 @@ public final class Maintenance {
 
     private final Repository repository;
     private final PackMaintenance packs;
-    private final Consumer<StoredBackup> onDeleted;
+    private final Consumer<StoredBackup> beforeDeletion;
 
     /** Null unless extending the object locks has failed. */
     private IOException lockFailure;
@@ -37,9 +37,9 @@ public final class Maintenance {
         this(repository, backup -> {});
     }
 
-    /** @param onDeleted takes each expired backup when it has been deleted */
-    public Maintenance(Repository repository, Consumer<StoredBackup> onDeleted) {
-        this.onDeleted = onDeleted;
+    /** @param beforeDeletion takes each expired backup first, because a deletion that fails may have taken effect */
+    public Maintenance(Repository repository, Consumer<StoredBackup> beforeDeletion) {
+        this.beforeDeletion = beforeDeletion;
         this.repository = repository;
         this.packs = repository.maintenance();
     }
@@ -95,8 +95,8 @@ public final class Maintenance {
     private SteppedWork prune(Set<StoredBackup> expired, int kept, Instant now) {
         return SteppedWork.sequence(
                 () -> SteppedWork.forEach(List.copyOf(expired), DELETIONS_PER_STEP, (backup, pace) -> {
+                    beforeDeletion.accept(backup);
                     repository.deleteBackup(backup);
-                    onDeleted.accept(backup);
                 }),
                 () -> repository.progressFiles().expire(now, this::keepForUnfinishedBackup),
                 packs::removeUnmarked,

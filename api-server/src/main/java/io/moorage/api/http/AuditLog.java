@@ -53,10 +53,11 @@ public final class AuditLog {
      * Uses the appenders that the program's logging configuration has.
      *
      * @param isEncrypted tests the name of a volume
+     * @param isPlain tests the volume of a grant, which may have been deleted or not yet created, and is then not known to be plain
      * @param ownerOfKey returns the user of an access key, or ""
      */
-    public AuditLog(ApiConfig.Audit config, Predicate<String> isEncrypted, UnaryOperator<String> ownerOfKey) {
-        this.names = new AuditedNames(isEncrypted);
+    public AuditLog(ApiConfig.Audit config, Predicate<String> isEncrypted, Predicate<String> isPlain, UnaryOperator<String> ownerOfKey) {
+        this.names = new AuditedNames(isEncrypted, isPlain);
         this.reads = config.reads();
         this.ownerOfKey = ownerOfKey;
     }

@@ -49,7 +49,9 @@ record AuditOutcome(Kind kind, int status, boolean isAllowed, String rule) {
             return outcome;
         }
         if (details.hasEffect || (details.isIncomplete && !outcome.isRefusal())) {
-            return new AuditOutcome(Kind.PARTLY, outcome.status, decision.allowed(), decision.rule());
+            return outcome.isRefusal()
+                    ? new AuditOutcome(Kind.PARTLY, outcome.status, false, outcome.rule)
+                    : new AuditOutcome(Kind.PARTLY, outcome.status, decision.allowed(), decision.rule());
         }
         if (outcome.isRefusal() || isAdmitted(exchange)) {
             return outcome;

@@ -15,9 +15,10 @@ import org.jspecify.annotations.NullMarked;
  * Names the path and the resource of a request for the logs. Keys in encrypted volumes are replaced by "...", because logs are not encrypted.
  *
  * @param isEncrypted tests the name of a volume
+ * @param isPlain tests the volume of a grant, which may have been deleted or not yet created, and is then not known to be plain
  */
 @NullMarked
-record AuditedNames(Predicate<String> isEncrypted) {
+record AuditedNames(Predicate<String> isEncrypted, Predicate<String> isPlain) {
     /** The scope of a decision by a cluster role. */
     static final String CLUSTER = "cluster";
 

@@ -139,6 +139,11 @@ final class KubernetesVolumes implements VolumeSettings {
                                 || VolumeResources.encryption(volume).isPresent());
     }
 
+    @Override
+    public boolean isKnownToBePlain(String name) {
+        return !mayBeEncrypted(name) && matching(name).findAny().isPresent();
+    }
+
     private Stream<Volume> matching(String name) {
         if (!name.endsWith("*")) {
             return watch.volume(name).stream();

@@ -59,6 +59,9 @@ public interface VolumeSettings {
      */
     boolean mayBeEncrypted(String name);
 
+    /** Whether a name, as {@link #mayBeEncrypted} takes it, stands for existing volumes that are not encrypted. */
+    boolean isKnownToBePlain(String name);
+
     /** Whether the storage nodes keep entries of a deleted volume of this name, which a new one would adopt. */
     boolean hasDeletedData(String name);
 

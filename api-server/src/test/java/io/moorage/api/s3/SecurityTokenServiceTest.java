@@ -101,7 +101,7 @@ class SecurityTokenServiceTest {
                 config,
                 new SimpleMeterRegistry(),
                 new AtomicBoolean(),
-                new AuditLog(config.audit(), volume -> false, key -> ""),
+                new AuditLog(config.audit(), volume -> false, volume -> true, key -> ""),
                 new RateLimiter(user -> RateLimits.NONE, volume -> RateLimits.NONE, new SimpleMeterRegistry()),
                 new ClientAddresses(List.of(), InstantSource.system()),
                 new RequestMemory(config.limits()));

@@ -147,7 +147,7 @@ public final class ArchiveDownloads {
         } catch (Problem e) {
             // The answer to a HEAD has no message.
             throw e.status() == 403
-                    ? new Problem(403, "forbidden", "you may not read this file; ask an administrator for access")
+                    ? Problem.forbidden("a file of the archive may not be read", "you may not read this file; ask an administrator for access")
                     : e;
         }
     }

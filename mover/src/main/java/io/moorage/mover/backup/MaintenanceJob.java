@@ -135,7 +135,7 @@ public final class MaintenanceJob extends RepositoryJob {
         Maintenance maintenance = new Maintenance(
                 repository,
                 backup -> DeletionLog.record(
-                        "deleted backup " + backup.id() + " of " + Reasons.foreign(String.join(", ", backup.paths()))
+                        "deleting backup " + backup.id() + " of " + Reasons.foreign(String.join(", ", backup.paths()))
                                 + ", taken at " + backup.at(),
                         "spec.keep of ScheduledBackup " + work.getSchedule()));
         return new Attempt(maintenance, maintenance.daily(expired, previous, now, work.getVerifyDays()), false);

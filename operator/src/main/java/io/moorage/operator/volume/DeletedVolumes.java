@@ -322,13 +322,22 @@ public final class DeletedVolumes {
         /** @return whether the volume is gone */
         private boolean delete(GroupId group, io.moorage.protocol.v1.Volume volume, boolean force) {
             String name = volume.getSpec().getName();
+            String data = "the data of Volume " + namespace() + "/" + name + ", with "
+                    + volume.getUsage().getEntries() + " entries";
+            String rule = force
+                    ? "deletionPolicy Delete, after spec.keepDeletedFor and the history window have passed"
+                    : "a deleted Volume that is empty or an unfinished clone is not kept";
             catalogs.deletions().writeLock().lock();
             try {
                 if (!isConfirmed() || exists(name)) {
                     return false;
                 }
                 operations.delete(group, volume.getId(), force);
+                DeletionLog.record("deleted " + data, rule);
             } catch (MoorageException e) {
+                if (e.mayHaveTakenEffect() || e.code() == ErrorCode.ERROR_CODE_VOLUME_NOT_FOUND) {
+                    DeletionLog.record("may have deleted " + data, rule);
+                }
                 if (e.code() == ErrorCode.ERROR_CODE_NOT_EMPTY
                         || e.code() == ErrorCode.ERROR_CODE_LOCKED
                         || e.code() == ErrorCode.ERROR_CODE_MOUNTED_EXCLUSIVELY) {
@@ -344,12 +353,6 @@ public final class DeletedVolumes {
             catalogs.latest(cluster)
                     .flatMap(catalog -> catalog.group(group))
                     .ifPresent(volumes -> volumes.remove(volume.getId()));
-            DeletionLog.record(
-                    "deleted the data of Volume " + namespace() + "/" + name + ", with "
-                            + volume.getUsage().getEntries() + " entries",
-                    force
-                            ? "deletionPolicy Delete, after spec.keepDeletedFor and the history window have passed"
-                            : "a deleted Volume that is empty or an unfinished clone is not kept");
             if (force) {
                 events.normal(
                         cluster,

@@ -244,6 +244,7 @@ class AuditTest {
         String grants = """
                 {"grants": [{"volume": "audit-sealed", "prefix": "layoffs/", "access": "ReadWrite"},
                   {"volume": "audit-seal*", "prefix": "layoffs-2/", "access": "ReadOnly"},
+                  {"volume": "audit-deleted", "prefix": "layoffs-3/", "access": "ReadOnly"},
                   {"volume": "audit", "prefix": "menus/", "access": "ReadOnly"}]}""";
         try (AuditOracle oracle = oracle()) {
             oracle.secret("layoffs");
