@@ -68,11 +68,17 @@ record LostSourceGuard(GroupVolumeStore store) {
     }
 
     /**
-     * Checks a rename or a copy of a range through a shared mount. Programs rename all the time, so neither a node that is merely away nor
-     * SSE-S3 starts this check. An exclusive mount cannot be checked, because it has confirmed the rename before it sends it.
+     * Checks a rename or a copy of a range through a shared mount. Programs rename all the time, so the check starts only if some group has
+     * no reachable replica with all its bytes, and ignores SSE-S3. An exclusive mount cannot be checked, because it has confirmed the rename
+     * before it sends it.
      */
     void checkMount(MountRequest call, Function<MountRequest, MountResponse> reads) {
-        if (MountShare.mayOccurIn(call) && !store.directory().timelySnapshot().hasAllBytes()) {
+        if (!MountShare.mayOccurIn(call)) {
+            return;
+        }
+        // The kernel holds the directory's lock, so this does not wait for a node that is known to be silent.
+        ClusterSnapshot recent = store.directory().recentSnapshot();
+        if (!(recent.isComplete() ? store.directory().timelySnapshot() : recent).hasAllBytes()) {
             MountShare.find(call, reads)
                     .ifPresent(share -> check(
                             Source.of(share.source(), VersionedStore.newest()),

@@ -306,11 +306,14 @@ public final class VolumeMounts {
 
     /** Submits a change that passes bytes on without reading them, unless they are lost. */
     private MountResponse share(MountRequest call, MountCommand.Builder command) {
+        boolean isChecked = false;
         try {
             new LostSourceGuard(store).checkMount(call, query -> query(query, command.getHolder()));
+            isChecked = true;
             return submit(call, command);
         } catch (MoorageException e) {
-            if (e.code() != ErrorCode.ERROR_CODE_UNSAFE) {
+            boolean isCopyInOutage = !isChecked && call.hasCopy() && e.code() == ErrorCode.ERROR_CODE_UNAVAILABLE;
+            if (e.code() != ErrorCode.ERROR_CODE_UNSAFE && !isCopyInOutage) {
                 throw e;
             }
             // The kernel then copies by reads, which fail only for the lost ranges.

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.time.Instant;
+import java.nio.file.attribute.FileTime;
 import com.google.common.collect.Maps;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.sdk.WriteOptions;
@@ -237,12 +239,28 @@ class SyncProperties {
             }
             for (String stray : List.of("stray", "logs/stray")) {
                 places.write(source + stray, "new");
+                Files.setLastModifiedTime(
+                        Path.of(source + stray), FileTime.from(Instant.now().plusSeconds(60)));
                 String said = places.expect(each.getValue(), nightly);
                 assertThat(places.read(target)).as(said).containsKey(stray);
                 assertThat(places.read(target).containsValue("good")).as(said).isEqualTo(each.getValue() != 0);
             }
             places.remove(source);
         }
+        // A project is cleaned, and its files are older than its build.
+        places.remove(target);
+        for (int number = 0; number < 10; number++) {
+            places.write(target + (number % 2 == 0 ? "node_modules/" : "dist/") + number, "built");
+        }
+        places.write(source + "package.json", "{}");
+        places.expect(0, nightly);
+        assertThat(places.read(target)).containsOnlyKeys("package.json");
+
+        // The target is the top of a disk, and has files that were deleted in the volume.
+        places.write(source + "lost+found/", "");
+        places.write(source + "deleted", "old");
+        places.expect(0, "sync", "--delete", target, source);
+        assertThat(places.read(source)).doesNotContainKey("deleted");
     }
 
     /** The outer disk returns before the inner one. */

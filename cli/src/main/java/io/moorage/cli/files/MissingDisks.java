@@ -1,5 +1,8 @@
 package io.moorage.cli.files;
 
+import com.google.common.collect.Comparators;
+import java.util.Objects;
+import java.time.Instant;
 import io.moorage.cli.files.SyncSide.Mount;
 import io.moorage.cli.files.SyncSide.TreeItem;
 import java.util.ArrayDeque;
@@ -16,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>It is bare, and is the top, is a mount point, or has a lost+found. A mount point is bare if its disk was replaced, or if a
- *       container's host has not mounted the disk. A bare directory has no files, or a few stray ones in place of a whole tree.
- *   <li>It is no longer a mount point, or has lost its lost+found. Programs may have written any number of files into the directory.
+ *       container's host has not mounted the disk. A bare directory has no files, or a few stray ones in place of a whole older tree.
+ *   <li>It is no longer a mount point, or is a local directory that has lost its lost+found. Programs may have written any number of files into the directory.
  * </ul>
  *
  * <p>Calls must come in the order of keys. Not thread-safe.
@@ -44,6 +47,9 @@ final class MissingDisks {
         boolean isInSource;
         long files;
         long lackedFiles;
+        boolean isLocal;
+        Instant oldestFile = Instant.MAX;
+        Instant newestLackedFile = Instant.MIN;
 
         /** These count only the direct subdirectories. A lacked one has files in the copy. */
         long directories;
@@ -55,14 +61,19 @@ final class MissingDisks {
         }
 
         boolean looksUnmounted() {
-            boolean isTopOfDisk = path.isEmpty() || mount != Mount.NONE || hasLostAndFound;
-            boolean wasTopOfDisk = mount == Mount.FORMER || (hadLostAndFound && !hasLostAndFound && isInSource);
+            boolean isTopOfDisk =
+                    path.isEmpty() || mount != Mount.NONE || hasLostAndFound || (hadLostAndFound && isInSource);
+            boolean wasTopOfDisk =
+                    mount == Mount.FORMER || (mount == Mount.NONE && isLocal && hadLostAndFound && !hasLostAndFound);
             return lackedFiles > 0 && (wasTopOfDisk || (isTopOfDisk && isBare()));
         }
 
         private boolean isBare() {
             return files == 0
                     || (files <= MAX_STRAY_FILES
+                            && isLocal
+                            // The files that remain of a cleaned project are older than its build.
+                            && oldestFile.isAfter(newestLackedFile)
                             && lackedFiles >= MIN_LACKED_FILES
                             && lackedDirectories >= Math.max(MIN_LACKED_DIRECTORIES, directories + 1));
         }
@@ -79,17 +90,25 @@ final class MissingDisks {
         if (mount != Mount.NONE) {
             open.getFirst().mount = mount;
         }
-        boolean isInSource = from != null && from.hasContent();
-        boolean isInTarget = to != null && to.hasContent();
         for (OpenDirectory directory : open) {
             if (path.startsWith(LOST_AND_FOUND, directory.path.length())) {
                 directory.hasLostAndFound |= from != null;
                 directory.hadLostAndFound |= to != null;
             }
             directory.isInSource |= from != null;
-            directory.files += isInSource ? 1 : 0;
-            directory.lackedFiles += !isInSource && isInTarget ? 1 : 0;
+            directory.isLocal |= from != null && from.remote() == null;
+            if (from != null && from.hasContent()) {
+                directory.files++;
+                directory.oldestFile = Comparators.min(directory.oldestFile, timeOf(from));
+            } else if (to != null && to.hasContent()) {
+                directory.lackedFiles++;
+                directory.newestLackedFile = Comparators.max(directory.newestLackedFile, timeOf(to));
+            }
         }
+    }
+
+    private static Instant timeOf(TreeItem item) {
+        return Objects.requireNonNullElse(item.mtime(), Instant.EPOCH);
     }
 
     private void advanceTo(String path) {
