@@ -314,7 +314,7 @@ class Crowd:
         draw = random.Random(seed)
         # An upload with a customer's key counts twice, and so does a short one.
         uploaders = draw.randint(uploads // 2, uploads * 2 // 3)
-        below: dict[Work, int] = {self.upload: uploaders, self.document: 2, self.copy: 4, self.archive: 12}
+        below: dict[Work, int] = {self.upload: uploaders, self.document: 2, self.copy: 4, self.archive: 8}
         await self._gather(below | {self.download: requests * 19 // 20 - uploaders}, draw, seconds, False)
         above: dict[Work, int] = {self.upload: uploads * 5 // 4, self.long_document: 48, self.copy: 32, self.archive: 64}
         await self._gather(above | {self.download: requests * 5 // 4}, draw, seconds, True)

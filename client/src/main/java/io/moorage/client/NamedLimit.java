@@ -72,12 +72,7 @@ public final class NamedLimit {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        throw refused();
-    }
-
-    /** Returns the SLOW_DOWN that names this limit. */
-    public MoorageException refused() {
-        return MoorageException.retryable(
+        throw MoorageException.retryable(
                 ErrorCode.ERROR_CODE_SLOW_DOWN, refusal + "; try again in a moment", Duration.ofSeconds(1));
     }
 

@@ -1,6 +1,7 @@
 package io.moorage.protocol;
 
 import static io.moorage.protocol.MemoryLimit.ANSWERS;
+import static io.moorage.protocol.MemoryLimit.ARCHIVES;
 import static io.moorage.protocol.MemoryLimit.BODIES;
 import static io.moorage.protocol.MemoryLimit.CACHE;
 import static io.moorage.protocol.MemoryLimit.COPIES;
@@ -85,7 +86,7 @@ class ProcessSizeTest {
 
     private static final List<MemoryLimit> OF_CLIENT =
             List.of(UPLOADS, UPLOAD_PIECES, SENT_BLOCKS, COPIES, RECEIVED_ANSWERS, READ_AHEAD);
-    private static final List<MemoryLimit> OF_API = List.of(REQUESTS, BODIES, ANSWERS, DOWNLOADS, CACHE);
+    private static final List<MemoryLimit> OF_API = List.of(REQUESTS, BODIES, ANSWERS, DOWNLOADS, ARCHIVES, CACHE);
     private static final List<MemoryLimit> OF_NODE =
             List.of(VALUE_CACHE, QUEUED_COMMANDS, ENTRY_RESULTS, SENT_ANSWERS, RECEIVED_DATA, READ_DATA, SENT_DATA);
 

@@ -8,17 +8,17 @@ import org.jspecify.annotations.NullMarked;
 
 /** What one request has taken from a limit of memory that all requests share. For one thread. */
 @NullMarked
-final class HeldMemory {
+public final class HeldMemory {
     private final NamedLimit limit;
     private final List<NamedLimit.Held> parts = new ArrayList<>(0);
     private long heldBytes;
 
-    HeldMemory(NamedLimit limit) {
+    public HeldMemory(NamedLimit limit) {
         this.limit = limit;
     }
 
     /** Makes the request hold at least so many bytes, or the whole limit. Throws SLOW_DOWN if they are not free within the wait. */
-    void growTo(long bytes, String client, Duration wait) {
+    public void growTo(long bytes, String client, Duration wait) {
         long more = limit.counted(bytes) - heldBytes;
         if (more > 0) {
             parts.add(limit.take(client, more, wait));
@@ -26,20 +26,7 @@ final class HeldMemory {
         }
     }
 
-    /** Like {@link #growTo}, but takes only from the first half of the limit, and does not wait. */
-    void growInFirstHalfTo(long bytes, String client) {
-        long more = Math.min(bytes, limit.counted(Long.MAX_VALUE) / 2) - heldBytes;
-        if (more > 0) {
-            NamedLimit.Held part = limit.takeSpare(client, more);
-            if (part == null) {
-                throw limit.refused();
-            }
-            parts.add(part);
-            heldBytes += more;
-        }
-    }
-
-    void release() {
+    public void release() {
         parts.forEach(NamedLimit.Held::close);
     }
 }

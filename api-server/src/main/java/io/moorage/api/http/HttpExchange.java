@@ -374,16 +374,6 @@ public final class HttpExchange {
         }
     }
 
-    /**
-     * Counts the memory of an archive that this request sends. Archives get only the first half of the limit of bodies, so that slow
-     * readers cannot fail a write.
-     *
-     * @throws MoorageException SLOW_DOWN if too much is in use
-     */
-    public void reserveArchive(long bytes) {
-        written.growInFirstHalfTo(bytes, authorizer.principal().name());
-    }
-
     private void reserveAnswer(HeldMemory memory, long bytes) {
         memory.growTo(
                 Math.min(bytes - RequestMemory.FREE_ANSWER_BYTES, MAX_RESERVED_ANSWER_BYTES),

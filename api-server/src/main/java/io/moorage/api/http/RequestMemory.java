@@ -23,7 +23,7 @@ public final class RequestMemory {
     /** Bounds the requests of all front ends together. */
     final RequestSlots slots;
 
-    final NamedLimit bodies = NamedLimit.of(MemoryLimit.BODIES, "requests with long bodies or archives");
+    final NamedLimit bodies = NamedLimit.of(MemoryLimit.BODIES, "requests with long bodies");
 
     /** It is separate from the bodies, so that slow readers cannot fail a write. */
     final NamedLimit answers = NamedLimit.of(MemoryLimit.ANSWERS, "requests with long answers");

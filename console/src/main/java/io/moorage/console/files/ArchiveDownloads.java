@@ -1,8 +1,11 @@
 package io.moorage.console.files;
 
+import java.time.Duration;
+import io.moorage.protocol.MemoryLimit;
+import io.moorage.client.NamedLimit;
 import com.google.common.base.Utf8;
 import io.moorage.api.errors.Problem;
-import io.moorage.api.http.HttpExchange;
+import io.moorage.api.http.HeldMemory;
 import io.moorage.api.http.InternalRequest;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.console.signin.Logins;
@@ -38,7 +41,7 @@ public final class ArchiveDownloads {
 
     private static final int MAX_PATH_BYTES = 2 << 20;
 
-    /** The heap of an archive that waits for its client: one block of a file, and the buffers of the ZIP stream and of Jetty. */
+    /** The heap of an archive that waits for its client: one block of a file, and the buffers of the ZIP stream and of Jetty. Its deflater takes as much again outside the heap. */
     private static final int BUFFER_BYTES = 192 << 10;
 
     /** The heap of the records of one member, here and in the ZIP stream. Both also hold its name, which may take two bytes for each letter. */
@@ -46,14 +49,16 @@ public final class ArchiveDownloads {
 
     private record ArchiveMember(FileAddress address, Instant modifiedAt) {}
 
-    /** The members of one archive, whose memory its request holds. */
+    /** The members of one archive, and the memory that it holds. */
     private static final class Members {
         private final Map<String, ArchiveMember> byPath = new LinkedHashMap<>();
-        private final HttpExchange exchange;
+        private final HeldMemory memory;
+        private final String user;
         private long pathBytes;
 
-        Members(HttpExchange exchange) {
-            this.exchange = exchange;
+        Members(HeldMemory memory, String user) {
+            this.memory = memory;
+            this.user = user;
         }
 
         void add(FileAddress address, Instant modifiedAt) {
@@ -72,10 +77,11 @@ public final class ArchiveDownloads {
                                 + Words.bytes(MAX_PATH_BYTES) + " of names; select fewer, or run "
                                 + ShellLine.of("moorage get -r", directory.text(), "DIRECTORY"));
             }
-            exchange.reserveArchive(BUFFER_BYTES + (long) MEMBER_BYTES * byPath.size() + 4 * pathBytes);
+            memory.growTo(BUFFER_BYTES + (long) MEMBER_BYTES * byPath.size() + 4 * pathBytes, user, Duration.ZERO);
         }
     }
 
+    private final NamedLimit limit = NamedLimit.of(MemoryLimit.ARCHIVES, "downloads of archives");
     private final Logins logins;
 
     public ArchiveDownloads(Logins logins) {
@@ -85,8 +91,9 @@ public final class ArchiveDownloads {
     public void send(Visit visit) throws IOException {
         Selection selection = Selection.of(visit, "item");
         HttpServletResponse response = visit.exchange().context().res();
+        HeldMemory memory = new HeldMemory(limit);
         try {
-            write(visit, selection.directory(), list(visit, selection), response);
+            write(visit, selection.directory(), list(visit, selection, memory), response);
         } catch (IOException | RuntimeException e) {
             if (!response.isCommitted()) {
                 response.resetBuffer();
@@ -94,11 +101,14 @@ public final class ArchiveDownloads {
                 response.setHeader("Transfer-Encoding", null);
             }
             throw e;
+        } finally {
+            memory.release();
         }
     }
 
-    private static List<ArchiveMember> list(Visit visit, Selection selection) throws IOException {
-        Members members = new Members(visit.exchange());
+    private static List<ArchiveMember> list(Visit visit, Selection selection, HeldMemory memory) throws IOException {
+        Members members = new Members(memory, visit.principal().name());
+        members.reserve(selection.directory());
         for (FileAddress item : selection.items()) {
             try {
                 if (item.isDirectory()) {
