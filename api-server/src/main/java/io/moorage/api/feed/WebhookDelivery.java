@@ -1,6 +1,5 @@
 package io.moorage.api.feed;
 
-import io.moorage.client.kv.Position;
 import com.google.protobuf.ByteString;
 import io.moorage.api.config.IpRange;
 import io.moorage.api.errors.Problem;
@@ -16,6 +15,7 @@ import io.moorage.client.VolumeRef;
 import io.moorage.client.kv.Election;
 import io.moorage.client.kv.Kv.ChangeSet;
 import io.moorage.client.kv.Lock;
+import io.moorage.client.kv.Position;
 import io.moorage.protocol.ExponentialBackoff;
 import io.moorage.protocol.SharedLimit;
 import io.moorage.protocol.Timers;
@@ -225,7 +225,8 @@ public final class WebhookDelivery implements AutoCloseable {
         }
         return feed.getCount() < SHORT_FEED_CHANGES
                 || System.nanoTime() - last.nanos() > IDLE_SAVE_INTERVAL.toNanos()
-                || stored.map(Position::version).orElse(0L) < (feed.getHorizon() + set.next().version()) / 2;
+                || stored.map(Position::version).orElse(0L)
+                        < (feed.getHorizon() + set.next().version()) / 2;
     }
 
     private long deliver(String name, VolumeRef volume, Webhook webhook, long lastBackoff) {

@@ -71,7 +71,11 @@ record AuditLine(String action, String operation, String path, String resource, 
         if (details.after != null && details.isChange) {
             json.tree(
                     "changes",
-                    AuditedChanges.between(details.before, details.after, details.isAfterPartial, names.isPlain().negate())
+                    AuditedChanges.between(
+                                    details.before,
+                                    details.after,
+                                    details.isAfterPartial,
+                                    names.isPlain().negate())
                             .toString());
         }
         json.textIfPresent("issued", details.issued);

@@ -56,7 +56,11 @@ public final class AuditLog {
      * @param isPlain tests the volume of a grant, which may have been deleted or not yet created, and is then not known to be plain
      * @param ownerOfKey returns the user of an access key, or ""
      */
-    public AuditLog(ApiConfig.Audit config, Predicate<String> isEncrypted, Predicate<String> isPlain, UnaryOperator<String> ownerOfKey) {
+    public AuditLog(
+            ApiConfig.Audit config,
+            Predicate<String> isEncrypted,
+            Predicate<String> isPlain,
+            UnaryOperator<String> ownerOfKey) {
         this.names = new AuditedNames(isEncrypted, isPlain);
         this.reads = config.reads();
         this.ownerOfKey = ownerOfKey;

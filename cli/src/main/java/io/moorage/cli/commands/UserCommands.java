@@ -1,6 +1,5 @@
 package io.moorage.cli.commands;
 
-import io.moorage.sdk.http.ApiException;
 import com.google.common.base.Strings;
 import io.moorage.cli.CliCommand;
 import io.moorage.cli.ExitCode;
@@ -8,6 +7,7 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.Table;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.rest.AccessKey;
+import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.Items;
 import io.moorage.sdk.model.RequestRates;
 import io.moorage.sdk.model.UserInfo;

@@ -1,14 +1,14 @@
 package io.moorage.cli.files;
 
 import com.google.common.collect.Comparators;
-import java.util.Objects;
-import java.time.Instant;
 import io.moorage.cli.files.SyncSide.Mount;
 import io.moorage.cli.files.SyncSide.TreeItem;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;

@@ -1,23 +1,23 @@
 package io.moorage.console.files;
 
-import java.time.Duration;
-import io.moorage.protocol.MemoryLimit;
-import io.moorage.client.NamedLimit;
 import com.google.common.base.Utf8;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HeldMemory;
 import io.moorage.api.http.InternalRequest;
 import io.moorage.api.security.Authorizer.Permission;
+import io.moorage.client.NamedLimit;
 import io.moorage.console.signin.Logins;
 import io.moorage.console.web.ShellLine;
 import io.moorage.console.web.Visit;
 import io.moorage.console.web.Words;
+import io.moorage.protocol.MemoryLimit;
 import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.FileListing;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -157,7 +157,9 @@ public final class ArchiveDownloads {
         } catch (Problem e) {
             // The answer to a HEAD has no message.
             throw e.status() == 403
-                    ? Problem.forbidden("a file of the archive may not be read", "you may not read this file; ask an administrator for access")
+                    ? Problem.forbidden(
+                            "a file of the archive may not be read",
+                            "you may not read this file; ask an administrator for access")
                     : e;
         }
     }

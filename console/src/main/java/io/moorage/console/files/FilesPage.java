@@ -148,7 +148,7 @@ public record FilesPage(
         String prefix = directory.path() + filter;
         // S3 also lists the names that a Deny hides, and may end its page with one.
         ListingRights rights = rights(visit, directory);
-        Predicate<String> isHidden = key -> key.endsWith("/") && !key.equals(directory.path())
+        Predicate<String> isHidden = key -> (key.endsWith("/") && !key.equals(directory.path()))
                 ? rights.hidesFolder(key)
                 : rights.hidesFile(prefix, key);
         TreeMap<String, FileRow> byKey = new TreeMap<>(KEY_ORDER);

@@ -103,7 +103,8 @@ public record Selection(FileAddress directory, List<FileAddress> items) {
             ListingRights rights = FilesPage.rights(visit, item);
             if (files.subList(before, files.size()).stream()
                     .anyMatch(file -> rights.hidesFile(item.path(), file.path()))) {
-                throw Problem.forbidden("policy of volume " + item.volume(),
+                throw Problem.forbidden(
+                        "policy of volume " + item.volume(),
                         "nothing was restored, because the policy denies some files in " + Words.name(item.path())
                                 + "; open the folder and restore its other parts");
             }

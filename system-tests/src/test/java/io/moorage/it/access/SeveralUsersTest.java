@@ -103,7 +103,8 @@ class SeveralUsersTest {
                 .containsPattern("(?s)Before you remove a subject.*" + warning + ".*<dialog id=\"delete\".*" + warning);
         assertThat(S3Fixture.moorage(home, 4, "user", "rm", own)).contains(warning, "--force");
         String both = "{'subjects': [{'kind': 'Group', 'name': '%s'}, {'kind': 'Group', 'name': 'more'}]}";
-        assertStatus(admin.send("PATCH", path + "?force=false", both.formatted(own).replace('\'', '"')), 200);
+        assertStatus(
+                admin.send("PATCH", path + "?force=false", both.formatted(own).replace('\'', '"')), 200);
         assertStatus(admin.send("PATCH", path + "?force=false", "{\"subjects\": []}"), 409);
         assertStatus(admin.send("PATCH", path, "{\"subjects\": []}"), 200);
 
