@@ -399,7 +399,7 @@ class Round:
             now = time.monotonic()
             if now - began > PATIENCE_SECONDS or now - first_seen.setdefault(said, now) > REFUSAL_SECONDS:
                 raise DrillError(f"`moorage {' '.join(command)}` keeps saying: {said}")
-            if self.full_disk is not None and re.search(r"is full|No space left|free space", said):
+            if self.full_disk is not None and re.search(r"is full|No space left|free space|bytes are free", said):
                 self.make_room()
             elif "restart the node" in said:
                 for node in self.disaster.returned:

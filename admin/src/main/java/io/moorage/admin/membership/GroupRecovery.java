@@ -160,7 +160,7 @@ public record GroupRecovery(
                             + " if that takes a minute, check that their nodes have free space and reach all other members");
         }
         requireNamed(
-                id,
+                group,
                 damaged.memberIds().stream()
                         .filter(member -> !replicas.containsKey(member)
                                 && damaged.log(member).isEmpty())
@@ -305,9 +305,21 @@ public record GroupRecovery(
         return lost.contains(member) || lost.contains(Members.nameOf(member));
     }
 
-    private static void requireNamed(GroupId id, List<String> silent, Set<String> lost) {
+    private static void requireNamed(GroupSnapshot group, List<String> silent, Set<String> lost) {
+        GroupId id = group.id();
         List<String> unnamed =
                 silent.stream().filter(member -> !isNamed(member, lost)).toList();
+        for (String member : unnamed) {
+            // Its node answers and still has the data, so the advice must not be to give it up.
+            Optional<ReplicaInfo> stopped =
+                    group.replica(member).filter(replica -> replica.getState() == ReplicaState.REPLICA_STATE_FAILED);
+            if (stopped.isPresent()) {
+                throw unsafe(
+                        id,
+                        "its replica on " + member + " has stopped: "
+                                + stopped.get().getReason() + "; make that replica work first");
+            }
+        }
         if (!unnamed.isEmpty()) {
             throw unsafe(
                     id,

@@ -200,6 +200,12 @@ class ManualChangesTest {
                 () -> GroupRecovery.plan(withLaggingMember(full, damaged(40, 40)), GROUP, Set.of("a", "b")),
                 "make that replica work first");
 
+        ReplicaInfo.Builder unread =
+                ready(List.of()).setState(ReplicaState.REPLICA_STATE_FAILED).setReason("only 0 bytes are free");
+        assertUnsafe(
+                () -> GroupRecovery.plan(withLaggingMember(unread, damaged(40, 40)), GROUP, Set.of("b")),
+                "a.1 has stopped: only 0 bytes are free; make that replica work first");
+
         ReplicaInfo.Builder termless = damaged(90, 90);
         termless.getClosedLogBuilder().setAwaitsTerms(true).addAllAwaited(List.of("a.1", "b.1", "c.1"));
         ClusterSnapshot cluster = withLaggingMember(termless, damaged(40, 40));
