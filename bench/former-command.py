@@ -14,6 +14,7 @@ import hashlib
 import json
 import os
 import random
+import re
 import shutil
 import signal
 import stat
@@ -22,7 +23,7 @@ import sys
 import tempfile
 import time
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -228,8 +229,12 @@ class Round:
         return answer, describe(self.work)
 
 
-def was_wrong(line: list[str], today: Answer) -> bool:
-    """Whether today's command has refused a line that the former one should have refused too."""
+def was_wrong(line: list[str], today: Answer, paths: Collection[str]) -> bool:
+    """Whether today's command has refused a line that the former one should have refused too. The paths are those that the former left."""
+    # The former command ignored a pattern that is the full name of a file in a volume, and copied that file.
+    named = re.search(r"--exclude is '([^'*]+)', which matches nothing.* write the path below (\w+):", today.out + today.err)
+    if named and f"{named[2]}/{named[1]}" in paths:
+        return True
     if line[0] != "sync" or "--delete" not in line:
         return False
     # The former command emptied the copy of a source without any file. The refusal must name the source itself, not a directory in it.
@@ -248,7 +253,7 @@ def compare(played: Round, former: Command, today: Command) -> tuple[str, list[s
     """Returns how the round has ended, and the differences."""
     then, trees_then = played.play(former, former)
     now, trees_now = played.play(today, former)
-    if then.code != now.code and was_wrong(played.line, now):
+    if then.code != now.code and was_wrong(played.line, now, trees_then):
         return "the former command was wrong", []
     differences = [
         f"{path}: {trees_then.get(path)} has become {trees_now.get(path)}"
