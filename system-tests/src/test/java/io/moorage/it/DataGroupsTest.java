@@ -16,6 +16,7 @@ import io.moorage.admin.placement.SpaceBalance;
 import io.moorage.client.BodyLengthException;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
+import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeRef;
@@ -72,6 +73,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -275,10 +277,16 @@ class DataGroupsTest {
                         && !snapshot().hasLeader(data)
                         && snapshot().hasLeader(store.volume().group()));
         GroupRecovery plan = GroupRecovery.plan(snapshot(), data, Set.of("node-3", "node-4"));
-        GroupId recovered = cluster.client().admin().recoverGroup(plan.survivorAddress(), data, plan.excluded());
-        await().atMost(TIMEOUT)
-                .until(() -> snapshot().hasLeader(recovered)
-                        && snapshot().ledGroups().stream().noneMatch(GroupSnapshot::hasLostMajority));
+        // A client that only reads has no other occasion to learn the group's new id.
+        try (MoorageClient reader = new MoorageClient(cluster.serviceAddresses(), 32, cluster.identity())) {
+            ThrowingRunnable read = () -> check(reader.store(store.volume()), Map.of("old-0", files.get("old-0")));
+            await().atMost(TIMEOUT).ignoreException(MoorageException.class).untilAsserted(read);
+            GroupId recovered = cluster.client().admin().recoverGroup(plan.survivorAddress(), data, plan.excluded());
+            await().atMost(TIMEOUT)
+                    .until(() -> snapshot().hasLeader(recovered)
+                            && snapshot().ledGroups().stream().noneMatch(GroupSnapshot::hasLostMajority));
+            await().atMost(TIMEOUT).ignoreException(MoorageException.class).untilAsserted(read);
+        }
 
         assertThat(audit(ExtentAudit.DEFAULT_GRACE, true).lost())
                 .as("extents of 'new-0'")

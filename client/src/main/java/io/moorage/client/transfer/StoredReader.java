@@ -1,5 +1,7 @@
 package io.moorage.client.transfer;
 
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.client.MoorageException;
 import io.moorage.client.NamedLimit.Held;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cache.ExtentCache;
@@ -136,6 +138,12 @@ public final class StoredReader implements ExtentDecoder.Source {
                     reads.peek().transferTo(sink);
                     spare.release(reads.remove().pieces());
                 }
+            } catch (MoorageException e) {
+                if (e.code() == ErrorCode.ERROR_CODE_UNAVAILABLE) {
+                    // The group may have other members by now, or another id after a recovery. This starts a query.
+                    directory.recentSnapshot();
+                }
+                throw e;
             } finally {
                 reads.forEach(PendingRead::cancel);
             }
