@@ -187,6 +187,17 @@ record LostSourceGuard(GroupVolumeStore store) {
             }
             throw e;
         }
+        return judge(extents, cluster);
+    }
+
+    /** Whether some of these extents are known to have no good copy, also on the nodes that do not answer. */
+    boolean areLost(List<Extent> extents) {
+        return judge(extents, store.directory().timelySnapshot())
+                .filter(List::isEmpty)
+                .isPresent();
+    }
+
+    private Optional<List<String>> judge(List<Extent> extents, ClusterSnapshot cluster) {
         // The second opinion keeps a node that has just returned from counting as silent.
         return search(cluster)
                 .judge(extents)

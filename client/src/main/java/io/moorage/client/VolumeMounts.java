@@ -241,10 +241,21 @@ public final class VolumeMounts {
     }
 
     private EntryReader reader(ReadTreeResponse answer) {
+        // A mount repeats an unavailable read without end, so a loss needs another error.
+        Supplier<Optional<Entry>> onUnavailable = () -> {
+            if (new LostSourceGuard(store).areLost(answer.getEntry().getExtentsList())) {
+                throw new MoorageException(
+                        ErrorCode.ERROR_CODE_CORRUPT,
+                        "the file has lost bytes; `moorage volume unreadable " + volume.name() + "` lists such files");
+            }
+            return Optional.empty();
+        };
         return new ContentReader(
                 answer.getEntry(),
                 answer.getInlineBytesList(),
-                new StoredReader(volume, answer.getAppliedVersion(), options.user(), directory, channels));
+                new StoredReader(volume, answer.getAppliedVersion(), options.user(), directory, channels),
+                onUnavailable,
+                () -> {});
     }
 
     private ReadTreeResponse ask(MountRequest call, ByteString holder) {

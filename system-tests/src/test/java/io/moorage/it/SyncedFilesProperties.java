@@ -15,6 +15,7 @@ import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.MoveCall;
+import io.moorage.protocol.v1.ReadCall;
 import io.moorage.sdk.WriteOptions;
 import io.moorage.sdk.model.CheckReport;
 import io.moorage.sdk.model.S3Fields;
@@ -308,6 +309,9 @@ class SyncedFilesProperties {
                         .setToName(to));
         assertThat(mount.error(moving.apply("lost", "good"))).isEqualTo(MountError.MOUNT_ERROR_UNREADABLE);
         long lostId = idOf(mount.ok(moving.apply("lost", "aside")));
+        ReadCall.Builder read = ReadCall.newBuilder().setLength(1 << 20);
+        read.getFileBuilder().setId(lostId);
+        assertThat(mount.error(MountRequest.newBuilder().setRead(read))).isEqualTo(MountError.MOUNT_ERROR_UNREADABLE);
         long goodId = idOf(mount.ok(moving.apply("good", "kept")));
         long wholeId = idOf(mount.ok(moving.apply("whole", "new")));
         CopyCall.Builder copy = CopyCall.newBuilder().setToFileId(goodId).setLength(100_000);

@@ -1,6 +1,5 @@
 package io.moorage.client.transfer;
 
-import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.client.MoorageException;
 import io.moorage.client.NamedLimit.Held;
 import io.moorage.client.VolumeRef;
@@ -16,6 +15,7 @@ import io.moorage.protocol.GroupId;
 import io.moorage.protocol.bulk.BufferOutputStream;
 import io.moorage.protocol.bulk.ByteSink;
 import io.moorage.protocol.stripe.ErasureCode;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
