@@ -21,8 +21,6 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -239,16 +237,17 @@ class SyncProperties {
             }
             for (String stray : List.of("stray", "logs/stray")) {
                 places.write(source + stray, "new");
-                Files.setLastModifiedTime(
-                        Path.of(source + stray), FileTime.from(Instant.now().plusSeconds(60)));
                 String said = places.expect(each.getValue(), nightly);
-                assertThat(places.read(target)).as(said).containsKey(stray);
+                assertThat(places.read(target).containsKey(stray))
+                        .as(said)
+                        .isEqualTo(!each.getKey().contains("2025/"));
                 assertThat(places.read(target).containsValue("good")).as(said).isEqualTo(each.getValue() != 0);
             }
             places.remove(source);
         }
-        // A project is cleaned, and its files are older than its build.
+        // A project is changed and cleaned.
         places.remove(target);
+        places.write(target + "package.json", "former");
         for (int number = 0; number < 10; number++) {
             places.write(target + (number % 2 == 0 ? "node_modules/" : "dist/") + number, "built");
         }

@@ -1,14 +1,13 @@
 package io.moorage.cli.files;
 
-import com.google.common.collect.Comparators;
 import io.moorage.cli.files.SyncSide.Mount;
 import io.moorage.cli.files.SyncSide.TreeItem;
-import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableSet;
-import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>It is bare, and is the top, is a mount point, or has a lost+found. A mount point is bare if its disk was replaced, or if a
- *       container's host has not mounted the disk. A bare directory has no files, or a few stray ones in place of a whole older tree.
+ *       container's host has not mounted the disk. A bare directory has no files, or a few stray ones in place of all of a tree.
  *   <li>It is no longer a mount point, or is a local directory that has lost its lost+found. Programs may have written any number of files into the directory.
  * </ul>
  *
@@ -48,8 +47,7 @@ final class MissingDisks {
         long files;
         long lackedFiles;
         boolean isLocal;
-        Instant oldestFile = Instant.MAX;
-        Instant newestLackedFile = Instant.MIN;
+        long keptFiles;
 
         /** These count only the direct subdirectories. A lacked one has files in the copy. */
         long directories;
@@ -63,17 +61,19 @@ final class MissingDisks {
         boolean looksUnmounted() {
             boolean isTopOfDisk =
                     path.isEmpty() || mount != Mount.NONE || hasLostAndFound || (hadLostAndFound && isInSource);
-            boolean wasTopOfDisk =
-                    mount == Mount.FORMER || (mount == Mount.NONE && isLocal && hadLostAndFound && !hasLostAndFound);
-            return lackedFiles > 0 && (wasTopOfDisk || (isTopOfDisk && isBare()));
+            return lackedFiles > 0 && (wasTopOfDisk() || (isTopOfDisk && isBare()));
+        }
+
+        boolean wasTopOfDisk() {
+            return mount == Mount.FORMER || (mount == Mount.NONE && isLocal && hadLostAndFound && !hasLostAndFound);
         }
 
         private boolean isBare() {
             return files == 0
                     || (files <= MAX_STRAY_FILES
                             && isLocal
-                            // The files that remain of a cleaned project are older than its build.
-                            && oldestFile.isAfter(newestLackedFile)
+                            // Some files of a cleaned project remain.
+                            && keptFiles == 0
                             && lackedFiles >= MIN_LACKED_FILES
                             && lackedDirectories >= Math.max(MIN_LACKED_DIRECTORIES, directories + 1));
         }
@@ -83,6 +83,9 @@ final class MissingDisks {
     private final Deque<OpenDirectory> open = new ArrayDeque<>(List.of(top));
     /** None is inside another one. */
     private final NavigableSet<String> found = new TreeSet<>();
+
+    /** The found directories that only their few stray files have shown. */
+    private final Set<String> withStrayFiles = new HashSet<>();
 
     /** Adds a path that at least one side has. */
     void add(String path, @Nullable TreeItem from, @Nullable TreeItem to, Mount mount) {
@@ -99,16 +102,11 @@ final class MissingDisks {
             directory.isLocal |= from != null && from.remote() == null;
             if (from != null && from.hasContent()) {
                 directory.files++;
-                directory.oldestFile = Comparators.min(directory.oldestFile, timeOf(from));
+                directory.keptFiles += to != null && to.hasContent() ? 1 : 0;
             } else if (to != null && to.hasContent()) {
                 directory.lackedFiles++;
-                directory.newestLackedFile = Comparators.max(directory.newestLackedFile, timeOf(to));
             }
         }
-    }
-
-    private static Instant timeOf(TreeItem item) {
-        return Objects.requireNonNullElse(item.mtime(), Instant.EPOCH);
     }
 
     private void advanceTo(String path) {
@@ -134,6 +132,9 @@ final class MissingDisks {
             String path = found.size() < MAX_FOUND ? left.path : "";
             found.removeIf(inner -> inner.startsWith(path));
             found.add(path);
+            if (left.files > 0 && !left.wasTopOfDisk() && withStrayFiles.size() < MAX_FOUND) {
+                withStrayFiles.add(left.path);
+            }
         }
     }
 
@@ -151,6 +152,11 @@ final class MissingDisks {
     /** Whether the source has no files at all, while its copy has some. */
     boolean isSourceEmpty() {
         return top.files == 0 && top.lackedFiles > 0;
+    }
+
+    /** Whether a file must not be copied, because the next run would take it for a file of the disk. */
+    boolean isStray(String path) {
+        return withStrayFiles.stream().anyMatch(path::startsWith);
     }
 
     boolean isOne(String path) {

@@ -128,7 +128,9 @@ public final class PlanCheck {
                             plan.source().show(directory),
                             Failure.of(
                                     ExitCode.CONFLICT,
-                                    "looks like a disk that is not mounted, so nothing was deleted or replaced in "
+                                    "looks like a disk that is not mounted, so nothing was "
+                                            + (plan.missingDisks.isStray(directory) ? "changed" : "deleted or replaced")
+                                            + " in "
                                             + plan.target().show(directory)
                                             + "; mount the disk, or exclude the directory. If its files are meant to be gone,"
                                             + " run the command once with --allow-empty-source"));

@@ -289,10 +289,13 @@ final class SyncPlan {
     }
 
     /**
-     * Whether a step would replace a part of the copy of a missing disk. A directory may have the mark of another disk. Files are spared
+     * Whether a step would replace a part of the copy of a missing disk, or add a stray file to it. A directory may have the mark of another disk. Files are spared
      * only with --delete, because only then does the command report the disk.
      */
     private boolean isSpared(SyncStep step) {
+        if (deletes && missingDisks.isStray(step.item().path())) {
+            return true;
+        }
         return step.replaces()
                 && (deletes || !step.item().hasContent())
                 && missingDisks.contains(step.item().path());
