@@ -48,12 +48,12 @@ public final class UsersClient {
     }
 
     /**
-     * Like {@link #delete}, but fails with the code {@code unsafe} if a suspension or a Deny would stop binding a subject of the user. A
-     * server that lacks this check answers 400, and deletes nothing.
+     * Without {@code force}, fails with the code {@code unsafe} if a suspension or a Deny would stop binding a subject of the user. A server
+     * that lacks this check answers 400, and deletes nothing.
      */
-    public void deleteUnlessAccessWidens(String name) {
+    public void delete(String name, boolean force) {
         http.deleteOnce(
-                request("DELETE", name, "").query("force", false), Void.class, request("GET", name, ""), "not-found");
+                request("DELETE", name, "").query("force", force), Void.class, request("GET", name, ""), "not-found");
     }
 
     /** Tells whether a user may read, write or admin a key, a directory, or with "" the whole volume. */

@@ -83,7 +83,10 @@ public final class UsersApi {
                     InternalRequest.conditionOf(exchange, UserInfo.class).ifPresent(check -> check.accept(json(user)));
                     exchange.audit().setFormer(json(user));
                 });
-        change.subjects().ifPresent(kept -> checkWidensNothing(exchange, kept, Boolean.FALSE.equals(body.suspended())));
+        if (asksForCheck(exchange)) {
+            change.subjects()
+                    .ifPresent(kept -> checkWidensNothing(exchange, kept, Boolean.FALSE.equals(body.suspended())));
+        }
         change.subjects().ifPresent(kept -> saveSuspensions(exchange.pathParam("user"), kept));
         exchange.json(200, json(users.update(exchange.pathParam("user"), change)));
     }
@@ -102,7 +105,9 @@ public final class UsersApi {
 
     public void delete(HttpExchange exchange) {
         String name = exchange.pathParam("user");
-        checkWidensNothing(exchange, List.of(), false);
+        if (asksForCheck(exchange)) {
+            checkWidensNothing(exchange, List.of(), false);
+        }
         saveSuspensions(name, List.of());
         if (!users.delete(name)) {
             throw Problem.notFound("there is no user '" + name + "'");
@@ -110,14 +115,13 @@ public final class UsersApi {
         exchange.context().status(204);
     }
 
-    /**
-     * Refuses to take subjects from a user if that lifts a suspension or a Deny, and the request has force=false. A request without the
-     * parameter is carried out, because released programs cannot send it, and a refusal would leave a leaver's user in place.
-     */
+    /** Only force=false asks for it. Released programs cannot send the parameter, and a refusal would leave a leaver's user in place. */
+    private static boolean asksForCheck(HttpExchange exchange) {
+        return !exchange.flag("force") && !exchange.query("force").isEmpty();
+    }
+
+    /** Refuses to take subjects from a user if that lifts a suspension or a Deny. */
     private void checkWidensNothing(HttpExchange exchange, List<Users.Subject> kept, boolean endsSuspension) {
-        if (exchange.flag("force") || exchange.query("force").isEmpty()) {
-            return;
-        }
         List<UserInfo> all = users.all().stream().map(UsersApi::json).toList();
         List<UserInfo.Subject> remaining = kept.stream().map(UsersApi::json).toList();
         Optional<String> warning = users.byName(exchange.pathParam("user"))

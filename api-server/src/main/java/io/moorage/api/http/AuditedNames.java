@@ -121,7 +121,7 @@ record AuditedNames(Predicate<String> isEncrypted, Predicate<String> isPlain) {
     String path(HttpExchange exchange) {
         Context context = exchange.context();
         String route = exchange.operation();
-        if (!route.startsWith("/")) {
+        if (!route.startsWith("/") || route.equals("/console")) {
             return withoutKey(context);
         }
         String volume = parameters(exchange).get("volume");

@@ -169,17 +169,13 @@ public final class UserCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            if (force) {
-                session.client().users().delete(name);
-            } else {
-                try {
-                    session.client().users().deleteUnlessAccessWidens(name);
-                } catch (ApiException e) {
-                    if (e.status() != 400) {
-                        throw e;
-                    }
-                    deleteOnEarlierServer();
+            try {
+                session.client().users().delete(name, force);
+            } catch (ApiException e) {
+                if (e.status() != 400) {
+                    throw e;
                 }
+                deleteOnEarlierServer();
             }
             session.printAnswer(new Result(name, true), "user " + name + " is deleted");
             return ExitCode.DONE;
@@ -187,7 +183,7 @@ public final class UserCommands extends CliCommand.Group {
 
         /** A server of an earlier release checks nothing, and the command can see only suspensions. */
         private void deleteOnEarlierServer() throws IOException {
-            List<UserInfo> users = session.client().users().list();
+            List<UserInfo> users = force ? List.of() : session.client().users().list();
             Optional<String> warning = users.stream()
                     .filter(user -> user.name().equals(name))
                     .findFirst()

@@ -253,6 +253,10 @@ class AuditTest {
                     () -> rest.send("PATCH", "/storage/users/audit-clerk", grants)
                             .statusCode());
             assertThat(change.lines().toString()).contains("audit-sealed", "menus/");
+            oracle.call(
+                    "no page",
+                    () -> rest.send("POST", "/console/volumes/audit-sealed/files/layoffs", "{}")
+                            .statusCode());
             for (String path : List.of("layoffs/a", "layoffs-2/a", "layoffs/?recursive")) {
                 for (Callable<Integer> deletion : List.<Callable<Integer>>of(
                         () -> clerk.send("DELETE", "/storage/volumes/audit-sealed/files/" + path, null)
