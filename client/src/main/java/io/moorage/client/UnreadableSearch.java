@@ -26,6 +26,7 @@ import io.moorage.protocol.v1.ListIncompleteResponse;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.ListVolumesResponse;
 import io.moorage.protocol.v1.Member;
+import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.StoredExtent;
 import io.moorage.protocol.v1.Volume;
 import java.util.ArrayDeque;
@@ -76,6 +77,10 @@ public final class UnreadableSearch {
     private final Supplier<ClusterKeys> keys;
     private final Set<Extent> lostCold = new HashSet<>();
     private final Set<String> silent = new TreeSet<>();
+
+    /** The members of striped groups to which a question has failed. */
+    private final Set<String> unaskedForShards = new TreeSet<>();
+
     private boolean asksDataGroups = true;
 
     public UnreadableSearch(
@@ -145,7 +150,24 @@ public final class UnreadableSearch {
                 .toList();
         Predicate<Extent> isLost =
                 findLost(Stream.of(Entry.newBuilder().addAllExtents(doubtful).build()));
-        return doubtful.stream().anyMatch(isLost) ? Optional.of(List.copyOf(silent)) : Optional.empty();
+        List<Extent> lost = doubtful.stream().filter(isLost).toList();
+        Set<String> mayHaveThem = new TreeSet<>(silent);
+        mayHaveThem.addAll(unaskedForShards);
+        lost.stream()
+                .filter(extent -> !ColdPlaces.isCold(extent))
+                .flatMap(extent -> cluster.group(holderOf(extent).group()).stream())
+                .flatMap(group -> group.replicas().entrySet().stream())
+                .filter(replica -> isOnlyStopped(replica.getValue()))
+                .forEach(replica -> mayHaveThem.add(replica.getKey()));
+        return lost.isEmpty() ? Optional.empty() : Optional.of(List.copyOf(mayHaveThem));
+    }
+
+    /** Whether a replica cannot be asked for its extents now, although it may have them, as on a full disk. */
+    private static boolean isOnlyStopped(ReplicaInfo replica) {
+        return switch (replica.getState()) {
+            case REPLICA_STATE_FAILED, REPLICA_STATE_LOCKED, REPLICA_STATE_REWRITING -> true;
+            default -> false;
+        };
     }
 
     /** Adds the unreadable entries of one answer, each with only its lost extents, and returns that answer. */
@@ -318,7 +340,7 @@ public final class UnreadableSearch {
     private List<Extent> lostIn(Holder holder, List<Extent> ids) {
         Optional<GroupSnapshot> group = cluster.group(holder.group());
         List<Extent> lost = group.map(found -> found.shards()
-                        .map(shards -> extents.lackingShards(shards, holder.owner(), ids))
+                        .map(shards -> extents.lackingShards(shards, holder.owner(), ids, unaskedForShards::add))
                         .orElseGet(() -> lackingCopies(found, holder.owner(), ids)))
                 .orElse(ids);
         if (!lost.isEmpty()) {

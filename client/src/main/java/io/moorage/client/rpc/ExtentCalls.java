@@ -50,6 +50,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.slf4j.LoggerFactory;
@@ -304,6 +305,11 @@ public final class ExtentCalls {
      * @param extents empty: all that members know to lack. If too few slots answer, the result is then one extent without an id
      */
     public List<Extent> lackingShards(GroupShards shards, long owner, List<Extent> extents) {
+        return lackingShards(shards, owner, extents, member -> {});
+    }
+
+    /** @param onSilent takes the id of each member to which the question has failed */
+    public List<Extent> lackingShards(GroupShards shards, long owner, List<Extent> extents, Consumer<String> onSilent) {
         Multiset<Extent> lacking = HashMultiset.create();
         int spare = -shards.code().data();
         for (String address : shards.addresses()) {
@@ -320,7 +326,7 @@ public final class ExtentCalls {
                     spare++;
                 }
             } catch (MoorageException e) {
-                // Its shards cannot be read now.
+                onSilent.accept(member.orElseThrow().getNodeId());
             }
         }
         if (spare < 0) {
