@@ -21,6 +21,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -260,6 +261,16 @@ class SyncProperties {
         places.write(source + "deleted", "old");
         places.expect(0, "sync", "--delete", target, source);
         assertThat(places.read(source)).doesNotContainKey("deleted");
+
+        // A source without files still passes on the permissions of its directories.
+        places.write(source + "private/", "");
+        places.expect(0, "sync", source, target);
+        Files.delete(Path.of(source + "package.json"));
+        Files.setPosixFilePermissions(Path.of(source + "private"), PosixFilePermissions.fromString("rwx------"));
+        places.expect(0, "sync", source, target);
+        RemotePath copy = RemotePath.parse(target + "private/");
+        assertThat(copy.files(places.api).find(copy.key()).orElseThrow().metadata())
+                .containsEntry("mode", "0700");
     }
 
     /** The outer disk returns before the inner one. */

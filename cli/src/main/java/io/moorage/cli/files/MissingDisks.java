@@ -65,7 +65,7 @@ final class MissingDisks {
         }
 
         boolean wasTopOfDisk() {
-            return mount == Mount.FORMER || (mount == Mount.NONE && isLocal && hadLostAndFound && !hasLostAndFound);
+            return mount == Mount.FORMER || (isLocal && hadLostAndFound && !hasLostAndFound);
         }
 
         private boolean isBare() {
@@ -87,9 +87,12 @@ final class MissingDisks {
     /** The found directories that only their few stray files have shown. */
     private final Set<String> withStrayFiles = new HashSet<>();
 
+    private boolean hasMarks;
+
     /** Adds a path that at least one side has. */
     void add(String path, @Nullable TreeItem from, @Nullable TreeItem to, Mount mount) {
         advanceTo(path);
+        hasMarks |= to != null && to.isCopyOfMountPoint();
         if (mount != Mount.NONE) {
             open.getFirst().mount = mount;
         }
@@ -157,6 +160,11 @@ final class MissingDisks {
     /** Whether a file must not be copied, because the next run would take it for a file of the disk. */
     boolean isStray(String path) {
         return withStrayFiles.stream().anyMatch(path::startsWith);
+    }
+
+    /** Whether a directory of the copy is marked as that of a mount point. */
+    boolean hasMarks() {
+        return hasMarks;
     }
 
     boolean isOne(String path) {

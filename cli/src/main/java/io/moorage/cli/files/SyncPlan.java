@@ -297,7 +297,7 @@ final class SyncPlan {
             return true;
         }
         return step.replaces()
-                && (deletes || !step.item().hasContent())
+                && (deletes || (!step.item().hasContent() && missingDisks.hasMarks()))
                 && missingDisks.contains(step.item().path());
     }
 
