@@ -258,7 +258,7 @@ public final class SuspensionRecords implements PastSuspensions, AutoCloseable {
         String name = nameOf(ORIGIN.person());
         try {
             // Another server may have stored its own first.
-            var unused = ofLeader.put(name, History.EMPTY.with(ORIGIN, System.currentTimeMillis()), 0);
+            ofLeader.create(name, History.EMPTY.with(ORIGIN, System.currentTimeMillis()), READ_DEADLINE);
             return ofLeader.get(name).map(Versioned::value).orElse(History.EMPTY);
         } catch (MoorageException e) {
             LOG.debug("cannot store the origin of the suspensions: {}", Reasons.of(e));

@@ -136,6 +136,11 @@ public final class SystemRecords<T> {
         return write(name, value, condition(version), CallOptions.DEFAULT);
     }
 
+    /** Writes a record unless it exists. */
+    public void create(String name, T value, Duration deadline) {
+        write(name, value, condition(0), CallOptions.DEFAULT.withDeadline(deadline));
+    }
+
     /** Writes a record whatever its version is. */
     public void overwrite(String name, T value, Duration deadline) {
         write(name, value, Precondition.getDefaultInstance(), CallOptions.DEFAULT.withDeadline(deadline));

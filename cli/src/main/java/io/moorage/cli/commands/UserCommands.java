@@ -194,6 +194,9 @@ public final class UserCommands extends CliCommand.Group {
                         "nothing was deleted: " + warning.get() + "; keep the user, or delete it with --force");
             }
             session.client().users().delete(name);
+            if (!force) {
+                session.warn("this server is of an earlier release, and has not checked whether a Deny named the user");
+            }
         }
     }
 
