@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>It is bare, and is the top, is a mount point, or has a lost+found. A mount point is bare if its disk was replaced, or if a
- *       container's host has not mounted the disk. A bare directory has no files, or a few stray ones in place of all of a tree.
- *   <li>It is no longer a mount point, or is a local directory that has lost its lost+found. Programs may have written any number of files into the directory.
+ *       container's host has not mounted the disk. A bare directory has no files, or a few stray ones, while its copy has a whole tree.
+ *   <li>It is no longer a mount point, or is a local directory that has lost its lost+found. Programs may have written any number of files
+ *       into the directory.
  * </ul>
  *
  * <p>Calls must come in the order of keys. Not thread-safe.
@@ -33,7 +34,7 @@ final class MissingDisks {
 
     private static final int MAX_STRAY_FILES = 3;
 
-    /** The least that stray files must stand in place of. An emptied spool loses no directory, and a cleaned project often one. */
+    /** A directory with stray files is bare only if it lacks this much. An emptied spool loses no directory, and a cleaned project often one. */
     private static final int MIN_LACKED_FILES = 10;
 
     private static final int MIN_LACKED_DIRECTORIES = 2;
@@ -84,7 +85,7 @@ final class MissingDisks {
     /** None is inside another one. */
     private final NavigableSet<String> found = new TreeSet<>();
 
-    /** The found directories that only their few stray files have shown. */
+    /** The found directories that count as bare although they have a few files. */
     private final Set<String> withStrayFiles = new HashSet<>();
 
     private boolean hasMarks;

@@ -41,7 +41,10 @@ public final class ArchiveDownloads {
 
     private static final int MAX_PATH_BYTES = 2 << 20;
 
-    /** The heap of an archive that waits for its client: one block of a file, and the buffers of the ZIP stream and of Jetty. Its deflater takes as much again outside the heap. */
+    /**
+     * The heap of an archive that waits for its client: one block of a file, and the buffers of the ZIP stream and of Jetty. Its deflater
+     * takes as much again outside the heap.
+     */
     private static final int BUFFER_BYTES = 192 << 10;
 
     /** The heap of the records of one member, here and in the ZIP stream. Both also hold its name, which may take two bytes for each letter. */
