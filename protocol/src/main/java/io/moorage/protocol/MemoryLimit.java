@@ -17,13 +17,13 @@ public enum MemoryLimit {
     /** The threads, headers and connections of an API server's running requests. */
     REQUESTS(Kind.HEAP,        30, 1024,  33, 1024),
     /** Bodies that a handler needs as a whole, with their parsed forms. */
-    BODIES(Kind.HEAP,          18, 1024,   8, 1024),
+    BODIES(Kind.HEAP,          14, 1024,   8, 1024),
     /** Long answers that wait for their clients, and the entries of running downloads. */
     ANSWERS(Kind.HEAP,          7, 1024,   4, 1024),
     /** The decoders of downloads whose bytes move. */
     DOWNLOADS(Kind.HEAP,        5,  256,   3,  256),
     /** The lists of files and the buffers of the console's ZIP archives. */
-    ARCHIVES(Kind.HEAP,         6,  256,   2,  256),
+    ARCHIVES(Kind.HEAP,         4,  256,   2,  256),
     /** The default size of the cache of extents. The collector takes most of it back before an allocation fails. */
     CACHE(Kind.HEAP,           32, 1 << 30, 16,  64),
 
