@@ -135,6 +135,8 @@ record SdkAdminTrials(SdkTrials trials, ApiServerFixture server) {
                 () -> server.users.byName(name).orElseThrow().suspended(),
                 true);
         trials.change(done(() -> users.delete(name)), "done", hasUser(name), false);
+        trials.direct.users().create(UserInfo.Request.of(name + "-b"));
+        trials.change(done(() -> users.delete(name + "-b", false)), "done", hasUser(name + "-b"), false);
     }
 
     private Supplier<Boolean> hasUser(String name) {
