@@ -280,13 +280,11 @@ class ColdTierTest {
         assertThat(coldBytes("b")).isEqualTo(isRestoring ? SIZE : 0);
     }
 
-    /** The tiering job reads the clock when it has got a plan. */
+    /** The tiering job reads the clock when it has got a plan. The time of the other jobs stays, since they include those of earlier tests. */
     private Instant readClock() {
-        if (StackWalker.getInstance()
-                .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("makePlan")))) {
-            now = now.plus(planTime);
-        }
-        return now;
+        boolean hasPlanned = StackWalker.getInstance()
+                .walk(frames -> frames.anyMatch(frame -> frame.getMethodName().equals("makePlan")));
+        return hasPlanned ? now.plus(planTime) : now;
     }
 
     /** Earlier releases wrote the same objects, but no identity. */
