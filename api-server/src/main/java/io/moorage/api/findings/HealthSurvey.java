@@ -258,7 +258,10 @@ public final class HealthSurvey {
         String name = volume.volume().getSpec().getName();
         List<Symptom> found = new ArrayList<>(reported.symptomsOf(name));
         plane.stored(volume).map(VolumeLimits::new).ifPresent(limits -> {
-            // The group's answer is newer than the conditions.
+            // The group's answer is newer than the conditions, and a locked group gives no answer.
+            if (found.stream().anyMatch(each -> each.kind() == FindingKind.VOLUME_LOCKED)) {
+                found.removeIf(each -> Reason.KEY_UNAVAILABLE.is(each.reason()));
+            }
             found.removeIf(each -> OF_QUOTAS.contains(each.kind()) || each.kind() == FindingKind.NO_LEADER);
             limits.space().ifPresent(found::add);
             limits.readOnly(clock.instant()).ifPresent(found::add);

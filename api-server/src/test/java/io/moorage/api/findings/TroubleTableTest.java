@@ -50,7 +50,11 @@ class TroubleTableTest {
                     s.condition("Volume", "Ready", "False", "DataUnavailable");
                     s.condition("Volume", "Degraded", "True", "ReplicasNotReady");
                 });
-            case VOLUME_LOCKED -> List.of(s -> s.condition("Volume", "Ready", "False", "KeyUnavailable"));
+            case VOLUME_LOCKED ->
+                List.of(s -> {
+                    s.phase = Phase.UNAVAILABLE;
+                    reportLocked(s);
+                });
             case VOLUME_FULL ->
                 List.of(s -> s.stored.getUsageBuilder().setLogicalBytes(500).setKeptBytes(495), s -> {
                     s.stored.getSpecBuilder().setQuotaEntries(2);
@@ -138,6 +142,11 @@ class TroubleTableTest {
         };
     }
 
+    private static void reportLocked(SimulatedSources sources) {
+        sources.condition("Volume", "Ready", "False", "KeyUnavailable");
+        sources.condition("Volume", "EncryptionReady", "False", "KeyUnavailable");
+    }
+
     private static void reportOldCheckpoint(SimulatedSources sources, String status, String reason, String lagSeconds) {
         sources.status("Volume", """
                 conditions: [{type: Replicating, status: '%s', reason: %s, lastTransitionTime: '2020-01-01T00:00:00Z'}],
@@ -211,6 +220,15 @@ class TroubleTableTest {
         sources.user("ann", List.of(new Subject(Subject.Kind.SERVICE_ACCOUNT, "shop/checkout")), "a");
         sources.node.setVerifiedMs(1).getScrubBuilder().setBad(1).setFinishedMs(1);
         assertThat(sources.findings(ClusterRole.ADMIN)).isEmpty();
+    }
+
+    /** After each start, an encrypted volume works for some seconds before the operator renews its conditions. */
+    @Test
+    void aVolumeThatAnswersIsNotLockedAnyMore() {
+        SimulatedSources sources = new SimulatedSources();
+        reportLocked(sources);
+        assertThat(sources.findings(ClusterRole.ADMIN)).isEmpty();
+        assertThat(sources.findingsOfVolume("reader", ClusterRole.ADMIN, true)).isEmpty();
     }
 
     @Test
