@@ -5,10 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.moorage.client.CallOptions;
+import io.moorage.client.VersionedStore;
 import io.moorage.crds.BucketTypes.Versioning;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.it.S3Fixture;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.Retention;
+import io.moorage.protocol.v1.RetentionMode;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -419,6 +424,31 @@ class S3BucketsTest {
         }
     }
 
+    /** Former releases stored such a date as it was sent. */
+    @Test
+    void aStoredRetentionAfterTheYear9999CanBeSetAgain() {
+        s3.createBucket(b -> b.bucket("locked-former").objectLockEnabledForBucket(true));
+        put("locked-former", "g", "x");
+        Instant stored = Instant.parse("+275760-09-13T00:00:00Z");
+        var versions = S3Fixture.volume("locked-former").versions();
+        var version = VersionedStore.newest();
+        Retention retention = Retention.newBuilder()
+                .setMode(RetentionMode.RETENTION_MODE_COMPLIANCE)
+                .setRetainUntilMs(stored.toEpochMilli())
+                .build();
+        versions.setRetention("g", version, retention, false, CallOptions.DEFAULT);
+        Consumer<Instant> retain = until -> s3.putObjectRetention(b -> b.bucket("locked-former")
+                .key("g")
+                .retention(r -> r.mode("COMPLIANCE").retainUntilDate(until)));
+
+        retain.accept(stored);
+        retain.accept(s3.headObject(b -> b.bucket("locked-former").key("g")).objectLockRetainUntilDate());
+        assertThatThrownBy(() -> retain.accept(Instant.parse("9999-01-01T00:00:00Z")))
+                .matches(error("AccessDenied", 403));
+        Entry entry = versions.find("g", version, CallOptions.DEFAULT).entry().orElseThrow();
+        assertThat(entry.getLock().getRetainUntilMs()).isEqualTo(stored.toEpochMilli());
+    }
+
     @Test
     void anUploadThatOutlastsItsRetentionIsRefusedWithARemedy() {
         s3.createBucket(b -> b.bucket("locked-late").objectLockEnabledForBucket(true));
@@ -442,7 +472,7 @@ class S3BucketsTest {
                         .uploadId(id)
                         .multipartUpload(m -> m.parts(p -> p.partNumber(1).eTag(tag)))))
                 .matches(error("InvalidArgument", 400))
-                .hasMessageContaining("abort the upload, and begin one with a later date");
+                .hasMessageMatching("(?s).*the storage nodes' time is 2\\S+Z; abort the upload, and begin one.*");
         s3.abortMultipartUpload(b -> b.bucket("locked-late").key("g").uploadId(id));
     }
 

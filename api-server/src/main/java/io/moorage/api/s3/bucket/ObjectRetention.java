@@ -49,10 +49,11 @@ public record ObjectRetention(Mode mode, Instant until) {
         };
     }
 
-    public Retention toProto() {
+    /** Returns what a version with this lock is to store. A later date than {@link #LATEST} is shown as that, and stays. */
+    public Retention toProto(ObjectLock stored) {
         return Retention.newBuilder()
                 .setMode(mode.toProto())
-                .setRetainUntilMs(until.toEpochMilli())
+                .setRetainUntilMs(Math.max(until.toEpochMilli(), until.equals(LATEST) ? stored.getRetainUntilMs() : 0))
                 .build();
     }
 

@@ -140,7 +140,10 @@ public final class UploadCompletion {
         } catch (MoorageException e) {
             if (e.refusal().getReason() == RefusalReason.REFUSAL_REASON_PAST_RETENTION) {
                 throw S3Exception.invalidArgument(
-                        "The retain until date of this upload has passed; abort the upload, and begin one with a later date",
+                        "The retention of this upload has ended, because the storage nodes' time is "
+                                + Instant.ofEpochMilli(
+                                        Long.parseLong(e.refusal().getArguments(1)))
+                                + "; abort the upload, and begin one with a later date",
                         "RetainUntilDate",
                         Instant.ofEpochMilli(upload.lock().getRetainUntilMs()).toString());
             }

@@ -122,7 +122,9 @@ public final class ObjectSettings {
                 .setRetention(
                         object.entry().getKey(),
                         version(object),
-                        retention.map(ObjectRetention::toProto).orElse(Retention.getDefaultInstance()),
+                        retention
+                                .map(next -> next.toProto(object.entry().getLock()))
+                                .orElse(Retention.getDefaultInstance()),
                         bypassGovernance,
                         bucket.options());
         exchange.respond(200);
