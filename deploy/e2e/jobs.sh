@@ -43,7 +43,6 @@ copying() { # KIND...: each has a job that has copied something and has not ende
 mover() { k get pods --selector app.kubernetes.io/component=mover --field-selector status.phase=Running --output name; }
 operator() { at_west k get pods --selector app.kubernetes.io/component=operator --field-selector status.phase=Running --output name; }
 received() { k exec "$1" -- cat /proc/net/dev | awk '$1 == "eth0:" { print $2 }'; } # POD
-heap() { leader_metrics | awk '/^jvm_gc_live_data_size_bytes/ { printf "%d", $NF / 1048576 }'; }
 measure() { # SECONDS: sets the bytes per second that mover and operator receive
   local mover_pod operator_pod mover_before operator_before from
   mover_pod=$(mover) operator_pod=$(operator)
@@ -93,7 +92,7 @@ await_condition backups.moorage.io/first Ready
 step "a restore starts at once beside two backups"
 set_budget "$budget"
 measure 20
-idle_rate=$operator_rate idle_mover_rate=$mover_rate idle_heap=$(heap)
+idle_rate=$operator_rate idle_mover_rate=$mover_rate
 backup second a
 backup third sent
 wait_for "$patience" "the backups copy" copying backup
@@ -108,7 +107,7 @@ change_volume secret "encryption: {keyGeneration: 2}"
 wait_for "$patience" "restore, backups and replication copy" copying restore backup replication
 measure 60
 number "the budget is $((budget >> 10)) KiB/s; the mover received $((mover_rate >> 10)) KiB/s, and $((idle_mover_rate >> 10)) KiB/s when idle"
-number "the operator received $((operator_rate >> 10)) KiB/s, and $((idle_rate >> 10)) KiB/s when idle; its live heap is $(heap) MiB, and $idle_heap MiB when idle"
+number "the operator received $((operator_rate >> 10)) KiB/s, and $((idle_rate >> 10)) KiB/s when idle"
 [ $((mover_rate * 10)) -le $((budget * 11)) ] && [ $((mover_rate * 10)) -ge $((budget * 9)) ] || die "the jobs are not within 10% of the budget"
 [ "$operator_rate" -le $((idle_rate + budget / 20)) ] || die "the operator's traffic grows with the jobs"
 
