@@ -55,6 +55,7 @@ public final class HealthSurvey {
     private static final Duration FULL_WITHIN = Duration.ofDays(4);
 
     private static final Set<FindingKind> OF_QUOTAS = Set.of(FindingKind.VOLUME_FULL, FindingKind.VOLUME_NEARLY_FULL);
+    private static final Set<FindingKind> OF_KEYS = Set.of(FindingKind.VOLUME_LOCKED, FindingKind.KEY_UNAVAILABLE);
 
     /** Their messages quote grants, policies and the settings of issuers, which only administrators may read. */
     private static final Set<FindingKind> OF_RULES = Set.of(FindingKind.RULE_DOUBTFUL, FindingKind.ISSUER_UNUSABLE);
@@ -260,7 +261,7 @@ public final class HealthSurvey {
         plane.stored(volume).map(VolumeLimits::new).ifPresent(limits -> {
             // The group's answer is newer than the conditions, and a locked group gives no answer.
             if (found.stream().anyMatch(each -> each.kind() == FindingKind.VOLUME_LOCKED)) {
-                found.removeIf(each -> Reason.KEY_UNAVAILABLE.is(each.reason()));
+                found.removeIf(each -> OF_KEYS.contains(each.kind()));
             }
             found.removeIf(each -> OF_QUOTAS.contains(each.kind()) || each.kind() == FindingKind.NO_LEADER);
             limits.space().ifPresent(found::add);

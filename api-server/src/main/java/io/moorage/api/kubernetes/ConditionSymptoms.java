@@ -108,7 +108,11 @@ final class ConditionSymptoms {
             case NO_LEADER -> FindingKind.NO_LEADER;
             case DATA_UNAVAILABLE, S3_KEY_LOST, DATA_LOST, GROUP_LOST -> FindingKind.DATA_UNAVAILABLE;
             case KEY_UNAVAILABLE ->
-                type.equals(Moorage.READY) ? FindingKind.VOLUME_LOCKED : FindingKind.KEY_UNAVAILABLE;
+                switch (type) {
+                    case Moorage.READY -> FindingKind.VOLUME_LOCKED;
+                    case REPLICATING -> FindingKind.REPLICATION_UNHEALTHY;
+                    default -> FindingKind.KEY_UNAVAILABLE;
+                };
             case VOLUME_FULL -> FindingKind.VOLUME_FULL;
             case VOLUME_NEARLY_FULL -> FindingKind.VOLUME_NEARLY_FULL;
             case MAX_LAG_EXCEEDED, FENCED, DEMOTION_REFUSED, DEMOTION_WAITS, PROMOTION_REFUSED ->

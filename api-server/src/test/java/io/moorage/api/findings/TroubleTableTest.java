@@ -54,6 +54,7 @@ class TroubleTableTest {
                 List.of(s -> {
                     s.phase = Phase.UNAVAILABLE;
                     reportLocked(s);
+                    s.condition("Volume", "Replicating", "False", "KeyUnavailable");
                 });
             case VOLUME_FULL ->
                 List.of(s -> s.stored.getUsageBuilder().setLogicalBytes(500).setKeptBytes(495), s -> {
@@ -229,6 +230,12 @@ class TroubleTableTest {
         reportLocked(sources);
         assertThat(sources.findings(ClusterRole.ADMIN)).isEmpty();
         assertThat(sources.findingsOfVolume("reader", ClusterRole.ADMIN, true)).isEmpty();
+
+        // Its replication stays stopped until the operator's next round.
+        sources.condition("Volume", "Replicating", "False", "KeyUnavailable");
+        assertThat(sources.findings(ClusterRole.ADMIN))
+                .extracting(Finding::remedy)
+                .containsExactly(FindingKind.REPLICATION_UNHEALTHY.remedy(false));
     }
 
     @Test
