@@ -100,12 +100,16 @@ public final class MoverClient implements AutoCloseable {
                             ErrorCode.ERROR_CODE_INVALID_ARGUMENT, "the mover refuses the call: " + detail);
                 default ->
                     MoorageException.retryable(
-                            ErrorCode.ERROR_CODE_UNAVAILABLE,
-                            "the mover at " + address
-                                    + " does not answer. If it is not just starting, look at its pod: `kubectl describe pods --selector app.kubernetes.io/component=mover`",
-                            Duration.ofSeconds(2));
+                            ErrorCode.ERROR_CODE_UNAVAILABLE, describeSilence(), Duration.ofSeconds(2));
             };
         }
+    }
+
+    private String describeSilence() {
+        return InProcess.isAddress(address)
+                ? "the mover does not answer. If the server is not just starting, read its log"
+                : "the mover at " + address
+                        + " does not answer. If it is not just starting, look at its pod: `kubectl describe pods --selector app.kubernetes.io/component=mover`";
     }
 
     @Override
