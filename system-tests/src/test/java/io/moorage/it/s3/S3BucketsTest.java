@@ -472,7 +472,8 @@ class S3BucketsTest {
                         .uploadId(id)
                         .multipartUpload(m -> m.parts(p -> p.partNumber(1).eTag(tag)))))
                 .matches(error("InvalidArgument", 400))
-                .hasMessageMatching("(?s).*the storage nodes' time is 2\\S+Z; abort the upload, and begin one.*");
+                .hasMessageMatching(
+                        "(?s).*the storage nodes' time is 2\\S+Z; abort the upload, and begin one with a later date.*");
         s3.abortMultipartUpload(b -> b.bucket("locked-late").key("g").uploadId(id));
     }
 
