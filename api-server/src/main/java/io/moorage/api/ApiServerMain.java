@@ -7,7 +7,7 @@ import io.moorage.api.config.ApiConfig;
 import io.moorage.api.http.AuditLog;
 import io.moorage.api.kubernetes.KubernetesConnection;
 import io.moorage.api.kubernetes.KubernetesControlPlane;
-import io.moorage.client.MoorageClient;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.NodeConnections;
 import io.moorage.protocol.config.ConfigException;

@@ -3,7 +3,7 @@ package io.moorage.backup;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.tasks.TimeScale;
 import java.io.IOException;
 import java.time.Duration;

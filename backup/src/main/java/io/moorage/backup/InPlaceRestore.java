@@ -11,7 +11,7 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.RangeInputStream;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.BulkCrypto;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.tasks.Pace;

@@ -10,7 +10,7 @@ import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore.ComposeOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.format.StoreFormat;

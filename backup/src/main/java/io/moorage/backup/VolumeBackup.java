@@ -10,7 +10,7 @@ import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.RangeInputStream;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.format.ExtentLists;
 import io.moorage.protocol.tasks.Pace;
 import io.moorage.protocol.tree.FileModes;

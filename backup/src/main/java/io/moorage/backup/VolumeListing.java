@@ -1,7 +1,7 @@
 package io.moorage.backup;
 
 import io.moorage.client.CallOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.KeyPrefixes;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;

@@ -8,7 +8,7 @@ import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.SteppedWork;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.client.MoorageException;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.protocol.KeyPrefixes;
 import io.moorage.protocol.tasks.Pace;

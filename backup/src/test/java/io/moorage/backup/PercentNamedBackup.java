@@ -2,7 +2,7 @@ package io.moorage.backup;
 
 import com.google.common.reflect.Reflection;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.objectstore.TargetLocation;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;

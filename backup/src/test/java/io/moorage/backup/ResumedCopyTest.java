@@ -9,7 +9,7 @@ import io.moorage.backup.repository.Repository.Access;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.objectstore.TargetLocation;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.tasks.Pace;

@@ -1,12 +1,12 @@
 package io.moorage.bench;
 
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.rpc.CommandBatches;
 import io.moorage.client.transfer.ContentUpload;
 import io.moorage.client.transfer.ContentWriter;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.protocol.InProcess;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.TlsIdentity;

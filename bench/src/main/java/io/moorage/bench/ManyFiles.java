@@ -2,13 +2,13 @@ package io.moorage.bench;
 
 import com.google.protobuf.ByteString;
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.VolumeStore;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.Kv.KvPutOptions;
 import io.moorage.client.kv.KvOperations;
+import io.moorage.client.volume.MoorageClient;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Digest;

@@ -2,9 +2,9 @@ package io.moorage.bench;
 
 import com.google.common.util.concurrent.RateLimiter;
 import io.moorage.admin.placement.SpaceBalance.Move;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.mover.relocation.GroupMove;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.DaemonThreads;

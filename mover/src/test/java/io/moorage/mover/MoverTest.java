@@ -9,7 +9,7 @@ import io.moorage.admin.jobs.MoverClient;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.ClusterAccess;

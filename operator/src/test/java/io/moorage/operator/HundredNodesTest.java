@@ -3,7 +3,7 @@ package io.moorage.operator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
-import io.moorage.client.MoorageClient;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.crds.Moorage;
 import io.moorage.operator.testing.SimulatedNodes;
 import io.moorage.operator.testing.SimulatedOperator;

@@ -117,7 +117,7 @@ public final class StoreLimits {
     public static final long MIN_LEASE_MS = 1000;
     public static final long MAX_LEASE_MS = 24L * 3600 * 1000;
 
-    /** Leases of a group, as a {@link SharedLimit}. */
+    /** Leases of a group, as a {@code SharedLimit}. */
     public static final int MAX_LEASES = 100_000;
 
     /** Keys attached to one lease. They are deleted in one log entry. */
@@ -148,7 +148,7 @@ public final class StoreLimits {
     /** Files that one deferred change writes. Their ranges must fit into the lower half of {@link #INLINE_IDS}. */
     public static final int MAX_DEFERRED_WRITES = 24;
 
-    /** Exclusive mounts of a volume, as a {@link SharedLimit}. */
+    /** Exclusive mounts of a volume, as a {@code SharedLimit}. */
     public static final int MAX_EXCLUSIONS = 1000;
 
     /** Extents that one command compacts. */

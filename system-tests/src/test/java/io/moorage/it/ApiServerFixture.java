@@ -9,7 +9,7 @@ import io.moorage.api.config.ApiConfig;
 import io.moorage.api.config.IpRange;
 import io.moorage.api.kubernetes.KubernetesConnection;
 import io.moorage.api.kubernetes.KubernetesControlPlane;
-import io.moorage.client.MoorageClient;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.crds.NodeStatusBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpecBuilder;

@@ -11,7 +11,7 @@ import io.moorage.api.ApiServer;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.crds.BucketTypes.Versioning;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.Moorage;

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.moorage.client.CallOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.node.extent.Disk;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageClient;
-import io.moorage.client.VolumeStore;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.client.volume.MoorageClient;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Role;
 import io.moorage.testkit.TestControlPlane;

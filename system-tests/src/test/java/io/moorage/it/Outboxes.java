@@ -1,9 +1,9 @@
 package io.moorage.it;
 
 import com.google.protobuf.ByteString;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.mover.relocation.OutboxDelivery;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.v1.PendingRelease;

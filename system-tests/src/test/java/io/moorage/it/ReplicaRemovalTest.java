@@ -8,10 +8,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
-import io.moorage.client.VolumeStore;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.rpc.ClusterAdmin;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreateVolume;

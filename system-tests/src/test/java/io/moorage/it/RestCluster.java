@@ -1,9 +1,9 @@
 package io.moorage.it;
 
 import io.moorage.api.config.ApiConfig;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.cache.CacheSettings;
 import io.moorage.client.cache.ExtentCache;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.testkit.InProcessCluster;

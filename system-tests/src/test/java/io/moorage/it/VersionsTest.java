@@ -15,7 +15,7 @@ import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.ComposeOptions;
 import io.moorage.client.VersionedStore.CopyOptions;
 import io.moorage.client.VersionedStore.VersionListing;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.v1.ByteRange;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;

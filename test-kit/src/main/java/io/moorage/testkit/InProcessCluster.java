@@ -4,10 +4,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.VolumeStore;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.client.volume.MoorageClient;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.node.StorageNode;
 import io.moorage.node.config.NodeConfig;
 import io.moorage.node.extent.Disk;

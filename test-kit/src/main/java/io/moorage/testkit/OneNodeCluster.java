@@ -2,8 +2,8 @@ package io.moorage.testkit;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
-import io.moorage.client.MoorageClient;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.MoorageClient;
+import io.moorage.client.volume.VolumeStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

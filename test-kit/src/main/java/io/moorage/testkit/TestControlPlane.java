@@ -4,11 +4,11 @@ import static org.awaitility.Awaitility.await;
 
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Command;

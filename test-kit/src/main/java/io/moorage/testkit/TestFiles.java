@@ -3,7 +3,7 @@ package io.moorage.testkit;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.PutOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.v1.EntryChange;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

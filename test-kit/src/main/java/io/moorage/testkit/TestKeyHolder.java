@@ -1,10 +1,10 @@
 package io.moorage.testkit;
 
-import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.rpc.ClusterAdmin;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.format.StoreFormat;

@@ -3,9 +3,9 @@ package io.moorage.testkit;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.MoorageClient;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import java.io.InputStream;

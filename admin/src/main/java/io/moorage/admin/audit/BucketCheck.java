@@ -2,8 +2,8 @@ package io.moorage.admin.audit;
 
 import com.google.common.base.Stopwatch;
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.moorage.client.VolumeReplication;
 import io.moorage.client.replication.UnsentKeys;
+import io.moorage.client.volume.VolumeReplication;
 import io.moorage.protocol.text.Plurals;
 import io.moorage.protocol.v1.BucketState;
 import io.moorage.protocol.v1.ReplicationState;

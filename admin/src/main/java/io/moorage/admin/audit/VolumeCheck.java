@@ -1,7 +1,7 @@
 package io.moorage.admin.audit;
 
-import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.protocol.v1.CheckReferencesResponse;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;

@@ -3,7 +3,7 @@ package io.moorage.admin.lifecycle;
 import com.google.common.primitives.Longs;
 import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.Precondition;
 import java.io.IOException;

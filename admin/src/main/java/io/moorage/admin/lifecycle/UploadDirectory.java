@@ -1,7 +1,7 @@
 package io.moorage.admin.lifecycle;
 
 import io.moorage.client.CallOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.StoreLimits;
 import java.security.SecureRandom;
 import java.time.Instant;

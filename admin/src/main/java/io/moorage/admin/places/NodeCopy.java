@@ -1,11 +1,11 @@
 package io.moorage.admin.places;
 
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.GroupShards;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.rpc.ExtentCalls;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.stripe.ErasureCode;

@@ -1,8 +1,8 @@
 package io.moorage.admin.places;
 
 import com.google.protobuf.ByteString;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Extent;

@@ -1,7 +1,7 @@
 package io.moorage.admin.places;
 
-import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.GroupShards;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.protocol.bulk.BulkRead;
 import io.moorage.protocol.bulk.ByteSink;
 import io.moorage.protocol.stripe.ErasureCode;

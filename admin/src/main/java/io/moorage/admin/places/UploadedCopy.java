@@ -1,11 +1,11 @@
 package io.moorage.admin.places;
 
-import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cold.ColdObjects;
 import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.transfer.ContentUpload;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.MovedExtent;

@@ -12,7 +12,7 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.api.volumes.VisibleListing;
 import io.moorage.client.EntryReader;
-import io.moorage.client.VolumeStore.UnreadableEntries;
+import io.moorage.client.volume.VolumeStore.UnreadableEntries;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.Extent;

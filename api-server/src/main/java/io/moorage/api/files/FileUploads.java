@@ -12,7 +12,7 @@ import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore.ComposeOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Digest;

@@ -11,6 +11,6 @@
  * headers are decided from the entry's record before the first byte. If reading fails later, {@link
  * io.moorage.api.http.RequestPipeline} closes the connection, because the status is gone already.
  *
- * <p>The package knows volumes by {@link io.moorage.client.VolumeStore} only, not where their bytes are.
+ * <p>The package knows volumes by {@link io.moorage.client.volume.VolumeStore} only, not where their bytes are.
  */
 package io.moorage.api.files;

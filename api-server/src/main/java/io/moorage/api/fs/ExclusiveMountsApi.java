@@ -4,7 +4,7 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.volumes.AuthorizedVolumes;
-import io.moorage.client.ExclusiveMounts;
+import io.moorage.client.volume.ExclusiveMounts;
 import io.moorage.protocol.v1.Exclusion;
 import io.moorage.protocol.v1.Lease;
 import io.moorage.sdk.model.ExclusiveMountInfo;

@@ -1,7 +1,7 @@
 package io.moorage.api.fs;
 
 import com.google.protobuf.ByteString;
-import io.moorage.client.VolumeMounts;
+import io.moorage.client.volume.VolumeMounts;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.tree.MountErrors;
 import io.moorage.protocol.v1.Lease;

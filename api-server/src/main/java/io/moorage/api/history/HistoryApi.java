@@ -5,7 +5,7 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.volumes.AuthorizedVolumes;
-import io.moorage.client.VolumeHistory;
+import io.moorage.client.volume.VolumeHistory;
 import io.moorage.protocol.v1.Difference;
 import io.moorage.protocol.v1.DifferencePage;
 import io.moorage.protocol.v1.DifferenceQuery;

@@ -4,8 +4,8 @@ import com.google.protobuf.ByteString;
 import io.moorage.api.security.Authorizer;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VersionedStore.VersionListing;
-import io.moorage.client.VolumeHistory.NamedSnapshot;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeHistory.NamedSnapshot;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ListResponse;
 import java.util.List;
@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 public record SnapshotPath(String root, String key, CallOptions call) {
     private static final String DIRECTORY = ".snapshot/";
 
-    /** Lists a page of a volume, as {@link io.moorage.client.FileOperations#list} does. */
+    /** Lists a page of a volume, as {@link io.moorage.client.volume.FileOperations#list} does. */
     @FunctionalInterface
     public interface Lister {
         ListResponse list(String prefix, String delimiter, String startAfter, int limit, CallOptions call);

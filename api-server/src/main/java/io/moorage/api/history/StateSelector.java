@@ -8,7 +8,7 @@ import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
-import io.moorage.client.VolumeHistory;
+import io.moorage.client.volume.VolumeHistory;
 import io.moorage.protocol.PointInTime;
 import io.moorage.protocol.errors.Reasons;
 import io.moorage.protocol.v1.ErrorCode;

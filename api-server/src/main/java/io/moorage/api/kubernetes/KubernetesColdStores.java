@@ -2,9 +2,9 @@ package io.moorage.api.kubernetes;
 
 import com.google.protobuf.ByteString;
 import io.fabric8.kubernetes.api.model.Secret;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.transfer.ReadReporter;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.TierTypes;

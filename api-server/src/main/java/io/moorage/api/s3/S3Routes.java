@@ -19,6 +19,7 @@ import static io.moorage.api.s3.http.S3Target.Level.SERVICE;
 
 import io.moorage.api.errors.Problem;
 import io.moorage.api.history.SnapshotPath;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.bucket.AccessControlLists;
 import io.moorage.api.s3.bucket.Authorization;
 import io.moorage.api.s3.bucket.Bucket;
@@ -32,7 +33,6 @@ import io.moorage.api.s3.http.Query;
 import io.moorage.api.s3.http.RequestHead;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.S3Target;
 import io.moorage.api.s3.http.S3Target.Level;
 import io.moorage.api.s3.multipart.MultipartUploads;

@@ -10,7 +10,7 @@ import io.moorage.api.users.Users.User;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.Consistency;

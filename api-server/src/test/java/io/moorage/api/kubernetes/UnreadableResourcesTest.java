@@ -10,7 +10,7 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.base.ResourceDefinitionContext;
 import io.moorage.admin.control.ManagedVolume;
 import io.moorage.api.volumes.VolumeSettings;
-import io.moorage.client.MoorageClient;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageUser;
 import io.moorage.crds.Volume;

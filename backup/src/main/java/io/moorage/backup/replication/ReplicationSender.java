@@ -1,13 +1,13 @@
 package io.moorage.backup.replication;
 
 import io.moorage.backup.replication.ChangedKeys.ChangedKey;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.VolumeReplication;
-import io.moorage.client.VolumeStore;
 import io.moorage.client.replication.RoleChanges;
 import io.moorage.client.replication.UnsentKeys;
 import io.moorage.client.replication.WriteLeases;
+import io.moorage.client.volume.MoorageClient;
+import io.moorage.client.volume.VolumeReplication;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.v1.BeginRound;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.ReplicationRound;

@@ -11,7 +11,7 @@ import io.moorage.backup.repository.StoredBackup;
 import io.moorage.cli.Console;
 import io.moorage.cli.MoorageCommand;
 import io.moorage.cli.commands.RestorePlan.PlannedResource;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.objectstore.TargetLocation;
 import io.moorage.testkit.InProcessCluster;
 import java.io.ByteArrayOutputStream;

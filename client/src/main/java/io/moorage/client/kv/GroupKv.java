@@ -5,7 +5,6 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.VolumeStore;
 import io.moorage.client.kv.Kv.KvPutOptions;
 import io.moorage.client.rpc.ChangeCalls;
 import io.moorage.client.rpc.GroupCalls;
@@ -46,9 +45,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 
 /** Implements {@link Kv} by commands and reads of the volume's home group. */
-public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, VolumeStore store, LeaseRenewer leases)
+public record GroupKv(
+        VolumeRef volume,
+        GroupCalls calls,
+        ChangeCalls changes,
+        BiFunction<String, CallOptions, Optional<EntryReader>> openFile,
+        LeaseRenewer leases)
         implements Kv {
 
     @Override
@@ -72,7 +77,7 @@ public record GroupKv(VolumeRef volume, GroupCalls calls, ChangeCalls changes, V
 
     /** Reads a value that was stored as extents, by a file API. */
     private Optional<KeyValue> readFile(String key, CallOptions call) {
-        try (EntryReader reader = store.open(key, call).orElse(null)) {
+        try (EntryReader reader = openFile.apply(key, call).orElse(null)) {
             if (reader == null) {
                 return Optional.empty();
             }

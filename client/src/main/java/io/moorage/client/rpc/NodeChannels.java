@@ -79,7 +79,7 @@ public final class NodeChannels implements AutoCloseable {
                 : Optional.of(conversations.computeIfAbsent(address, key -> new BulkChannel(to(key), identity)));
     }
 
-    /** See {@link io.moorage.client.MoorageClient#expectFewCalls}. */
+    /** See {@code MoorageClient.expectFewCalls}. */
     public void expectFewCalls() {
         hasFewCalls = true;
     }
@@ -169,7 +169,7 @@ public final class NodeChannels implements AutoCloseable {
         extentCache = Optional.of(cache);
     }
 
-    /** See {@link io.moorage.client.MoorageClient#cacheOnlyColdExtents}. */
+    /** See {@code MoorageClient.cacheOnlyColdExtents}. */
     public void cacheOnlyColdExtents() {
         cachesOnlyColdExtents = true;
     }

@@ -2,12 +2,12 @@ package io.moorage.client.transfer;
 
 import com.google.protobuf.ByteString;
 import io.moorage.client.CallOptions;
-import io.moorage.client.PinManager;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.form.Chunker;
 import io.moorage.client.form.Chunker.Chunk;
 import io.moorage.client.form.ExtentEncoder;
+import io.moorage.client.pins.PinManager;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.protocol.ColdPlaces;

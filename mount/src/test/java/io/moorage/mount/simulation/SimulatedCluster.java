@@ -3,7 +3,7 @@ package io.moorage.mount.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.moorage.client.VolumeMounts;
+import io.moorage.client.volume.VolumeMounts;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.node.replica.NameLeases;

@@ -5,7 +5,7 @@ import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.client.CallOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.jobs.Job.Next;
 import io.moorage.mover.jobs.JobKind;

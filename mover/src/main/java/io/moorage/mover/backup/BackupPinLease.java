@@ -1,9 +1,9 @@
 package io.moorage.mover.backup;
 
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.protocol.tasks.Timers;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreatePin;

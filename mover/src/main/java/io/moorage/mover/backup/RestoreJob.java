@@ -11,7 +11,7 @@ import io.moorage.backup.VolumeCopy;
 import io.moorage.backup.VolumeRestore;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.jobs.Job.Next;
 import io.moorage.mover.jobs.JobFailure;

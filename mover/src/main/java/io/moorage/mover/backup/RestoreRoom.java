@@ -1,7 +1,7 @@
 package io.moorage.mover.backup;
 
 import com.google.protobuf.ByteString;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.tasks.Pace;

@@ -2,7 +2,7 @@ package io.moorage.mover.lifecycle;
 
 import io.moorage.admin.jobs.DeletionLog;
 import io.moorage.client.CallOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.ListResponse;
 import java.time.Duration;

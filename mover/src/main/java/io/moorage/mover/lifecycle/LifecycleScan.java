@@ -8,7 +8,7 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.VersionListing;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.mover.lifecycle.ScanDeletions.Cause;
 import io.moorage.mover.lifecycle.ScanDeletions.Kind;
 import io.moorage.protocol.ColdPlaces;

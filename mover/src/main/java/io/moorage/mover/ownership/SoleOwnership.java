@@ -1,8 +1,8 @@
 package io.moorage.mover.ownership;
 
 import com.google.common.base.Splitter;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.ObjectStore;
 import io.moorage.protocol.errors.Reasons;

@@ -1,11 +1,11 @@
 package io.moorage.mover.relocation;
 
 import io.moorage.admin.places.Places;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.client.rpc.ExtentCalls;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.mover.relocation.Relocation.Batch;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;

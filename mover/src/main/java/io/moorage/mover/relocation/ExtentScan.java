@@ -1,6 +1,6 @@
 package io.moorage.mover.relocation;
 
-import io.moorage.client.MoorageClient;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.mover.relocation.Relocation.Batch;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Extent;

@@ -2,11 +2,11 @@ package io.moorage.mover.relocation;
 
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.form.Chunker;
 import io.moorage.client.transfer.ExtentJoiner;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.mover.relocation.Relocation.Batch;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.EntryEncryption;

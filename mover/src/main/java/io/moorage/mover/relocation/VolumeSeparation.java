@@ -1,9 +1,9 @@
 package io.moorage.mover.relocation;
 
 import io.moorage.admin.placement.RelocationRules;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.mover.relocation.Relocation.Batch;
 import io.moorage.protocol.Lenders;
 import io.moorage.protocol.errors.Reasons;

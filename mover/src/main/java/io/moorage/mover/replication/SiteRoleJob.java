@@ -3,7 +3,7 @@ package io.moorage.mover.replication;
 import io.moorage.backup.replication.ReplicationSender;
 import io.moorage.backup.replication.ReplicationSender.Backlog;
 import io.moorage.client.MoorageException;
-import io.moorage.client.VolumeReplication;
+import io.moorage.client.volume.VolumeReplication;
 import io.moorage.mover.jobs.Job;
 import io.moorage.mover.jobs.Job.Next;
 import io.moorage.mover.jobs.JobKind;

@@ -2,7 +2,7 @@ package io.moorage.mover.upkeep;
 
 import io.moorage.admin.audit.ExtentAudit;
 import io.moorage.admin.audit.ExtentAudit.Findings;
-import io.moorage.client.MoorageClient;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.jobs.Job.Next;
 import io.moorage.mover.jobs.JobKind;

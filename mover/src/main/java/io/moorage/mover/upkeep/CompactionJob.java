@@ -1,10 +1,10 @@
 package io.moorage.mover.upkeep;
 
 import io.moorage.admin.placement.RelocationRules;
-import io.moorage.client.FileCompaction;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.transfer.FragmentPlan;
+import io.moorage.client.volume.FileCompaction;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.jobs.Job.Next;
 import io.moorage.mover.jobs.JobKind;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.moorage.admin.placement.CodedSpace;
 import io.moorage.client.CallOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.assignment.StoreLocations;
 import io.moorage.mover.jobs.Job;

@@ -4,7 +4,7 @@ import com.google.common.base.Strings;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
-import io.moorage.client.VolumeHistory;
+import io.moorage.client.volume.VolumeHistory;
 import io.moorage.crds.PolicyText;
 import io.moorage.crds.Restore;
 import io.moorage.crds.Restore.RestoreSpec;

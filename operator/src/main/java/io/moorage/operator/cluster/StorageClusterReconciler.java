@@ -17,9 +17,9 @@ import io.javaoperatorsdk.operator.processing.event.source.inbound.SimpleInbound
 import io.javaoperatorsdk.operator.processing.retry.GradualRetry;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.moorage.admin.placement.RelocationRules;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.Snapshot;
 import io.moorage.crds.StorageCluster;

@@ -2,7 +2,7 @@ package io.moorage.operator.common;
 
 import io.fabric8.kubernetes.api.model.Pod;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.moorage.client.MoorageClient;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.common.ClusterMemories.Part;

@@ -1,11 +1,11 @@
 package io.moorage.operator.keys;
 
 import com.google.protobuf.ByteString;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupKeys;
 import io.moorage.client.cluster.GroupSnapshot;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.crds.MoorageResource;
 import io.moorage.crds.Volume;
 import io.moorage.operator.common.EventRecorder;

@@ -1,11 +1,11 @@
 package io.moorage.operator.volume;
 
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
-import io.moorage.client.VolumeHistory;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.NodeReport;
+import io.moorage.client.volume.MoorageClient;
+import io.moorage.client.volume.VolumeHistory;
 import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;

@@ -3,9 +3,9 @@ package io.moorage.operator.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.client.CallOptions;
-import io.moorage.client.VolumeStore;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.form.ClusterKeys;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.UpdateVolume;

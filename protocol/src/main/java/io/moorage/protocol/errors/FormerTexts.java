@@ -15,7 +15,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Translates between the reasons of refusals and the texts by which earlier releases know them. A group sends only the text until it has
- * {@link StoreFormat#REASONS}, and an earlier API server reads only the text.
+ * {@code StoreFormat.REASONS}, and an earlier API server reads only the text.
  *
  * <p>These texts cannot change, because they are replicated state. To change what users read, edit {@code StoreMessages} of the client.
  */

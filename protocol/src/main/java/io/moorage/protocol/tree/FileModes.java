@@ -66,7 +66,7 @@ public final class FileModes {
                 time.getNanos());
     }
 
-    /** Returns the size that {@link StoreLimits#MAX_ATTRIBUTE_BYTES} limits. */
+    /** Returns the size that {@code StoreLimits.MAX_ATTRIBUTE_BYTES} limits. */
     public static int attributeBytes(Collection<ExtendedAttribute> attributes) {
         return attributes.stream()
                 .mapToInt(ExtendedAttribute::getSerializedSize)

@@ -3,7 +3,7 @@ package io.moorage.api.files;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.api.errors.Problem;
-import io.moorage.client.FileBatches.SmallFile;
+import io.moorage.client.volume.FileBatches.SmallFile;
 import io.moorage.it.fuzz.FuzzTarget;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.v1.ExtendedAttribute;

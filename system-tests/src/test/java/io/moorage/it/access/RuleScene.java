@@ -7,7 +7,7 @@ import io.moorage.api.volumes.VolumeSettings.Effect;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.client.CallOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.it.RestClient;
 import io.moorage.it.S3Fixture;

@@ -11,7 +11,7 @@ import io.moorage.admin.control.RateLimits;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.EntryReader;
 import io.moorage.client.VersionedStore.VersionListing;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.crds.BucketTypes.DefaultRetention;
 import io.moorage.crds.BucketTypes.LockMode;
 import io.moorage.crds.BucketTypes.ObjectLocking;

@@ -9,7 +9,7 @@ import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
 import io.moorage.it.console.ConsoleAccessTest.Login;

@@ -7,7 +7,7 @@ import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.VolumeRestore;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.objectstore.TargetLocation;
 import io.moorage.protocol.tasks.Pace;

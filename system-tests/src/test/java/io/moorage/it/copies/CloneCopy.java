@@ -2,7 +2,7 @@ package io.moorage.it.copies;
 
 import static org.awaitility.Awaitility.await;
 
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.StartClone;

@@ -1,15 +1,15 @@
 package io.moorage.it.nemesis;
 
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.VolumeStore;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.Kv.ChangeQuery;
 import io.moorage.client.kv.Kv.ChangeSet;
 import io.moorage.client.kv.Kv.KvPage;
+import io.moorage.client.volume.MoorageClient;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryChange;

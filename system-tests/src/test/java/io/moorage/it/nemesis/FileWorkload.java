@@ -4,7 +4,7 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.it.nemesis.history.History;
 import io.moorage.it.nemesis.history.History.Anomaly;
 import io.moorage.it.nemesis.history.Linearizability;

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.it.nemesis.cluster.CrashPoint;
 import io.moorage.it.nemesis.cluster.ExtentWorker;
 import io.moorage.it.nemesis.cluster.NodeCluster;

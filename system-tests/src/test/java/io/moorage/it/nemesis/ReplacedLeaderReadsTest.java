@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.MoorageException;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.Kv.KvPutOptions;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.it.nemesis.cluster.NodeCluster;
 import io.moorage.it.nemesis.cluster.NodeHandle;
 import io.moorage.it.nemesis.history.Timeline;

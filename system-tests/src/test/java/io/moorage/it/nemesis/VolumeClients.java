@@ -1,10 +1,10 @@
 package io.moorage.it.nemesis;
 
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.VolumeStore;
 import io.moorage.client.kv.Kv;
+import io.moorage.client.volume.MoorageClient;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Result;

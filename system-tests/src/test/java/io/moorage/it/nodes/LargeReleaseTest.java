@@ -3,9 +3,9 @@ package io.moorage.it.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageClient;
-import io.moorage.client.VolumeStore;
 import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.volume.MoorageClient;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.it.Outboxes;
 import io.moorage.mover.relocation.OutboxDelivery;
 import io.moorage.protocol.GroupId;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.moorage.client.CallOptions;
-import io.moorage.client.VolumeStore;
 import io.moorage.client.kv.Kv.KvPutOptions;
 import io.moorage.client.kv.KvOperations;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Transact;
 import io.moorage.testkit.InProcessCluster;

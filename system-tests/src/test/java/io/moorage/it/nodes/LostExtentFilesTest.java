@@ -9,7 +9,7 @@ import static org.awaitility.Awaitility.await;
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.it.CheckVerdict;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;

@@ -10,7 +10,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Command;

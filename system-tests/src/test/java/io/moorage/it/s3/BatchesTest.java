@@ -12,7 +12,7 @@ import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VersionedStore.VersionListing;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.it.AuditLines;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;

@@ -6,7 +6,7 @@ import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.it.S3Fixture;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreatePin;

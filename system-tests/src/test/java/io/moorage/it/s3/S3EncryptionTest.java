@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.it.S3Fixture;
 import java.io.ByteArrayOutputStream;
 import java.net.http.HttpClient;

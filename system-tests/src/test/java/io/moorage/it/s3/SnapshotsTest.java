@@ -13,7 +13,7 @@ import io.moorage.cli.Console;
 import io.moorage.cli.MoorageCommand;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
 import io.moorage.protocol.v1.Command;

@@ -19,7 +19,7 @@ import io.moorage.cli.MoorageCommand;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.SiteTypes.Site;
 import io.moorage.crds.SiteTypes.SiteType;

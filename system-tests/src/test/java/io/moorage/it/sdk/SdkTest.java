@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.moorage.client.CallOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.it.RestCluster;
 import io.moorage.it.TestUsers;
 import io.moorage.protocol.Hashes;

@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import io.moorage.admin.audit.VolumeCheck;
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageClient;
-import io.moorage.client.VolumeHistory;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.MoorageClient;
+import io.moorage.client.volume.VolumeHistory;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;

@@ -2,7 +2,6 @@ package io.moorage.api.s3.body;
 
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlWriter;
 
 /**
@@ -31,11 +30,6 @@ public record ObjectChecksum(ChecksumAlgorithm algorithm, Type type, String valu
                     "Value for x-amz-checksum-type header is invalid: '" + header
                             + "' must be COMPOSITE or FULL_OBJECT.");
         }
-    }
-
-    public void setHeaders(S3Exchange exchange) {
-        exchange.setHeader(algorithm.header(), value);
-        exchange.setHeader("x-amz-checksum-type", type.name());
     }
 
     /** Writes the elements of an object's checksum, such as ChecksumCRC32 and ChecksumType. */

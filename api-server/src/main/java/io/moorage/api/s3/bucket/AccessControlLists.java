@@ -1,9 +1,9 @@
 package io.moorage.api.s3.bucket;
 
 import io.moorage.api.config.ApiConfig;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;

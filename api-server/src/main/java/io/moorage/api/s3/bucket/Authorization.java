@@ -2,10 +2,10 @@ package io.moorage.api.s3.bucket;
 
 import io.moorage.api.errors.Problem;
 import io.moorage.api.history.SnapshotPath;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.http.Owner;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;

@@ -1,10 +1,10 @@
 package io.moorage.api.s3.bucket;
 
 import io.moorage.api.http.HttpExchange;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.http.RequestHead;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlReader;
 import io.moorage.crds.BucketTypes.CorsMethod;

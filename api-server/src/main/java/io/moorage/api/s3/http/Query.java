@@ -69,7 +69,7 @@ public final class Query {
     }
 
     /** Returns this query with another value for a parameter that it has. */
-    Query with(String name, String value) {
+    public Query with(String name, String value) {
         return new Query(parameters.stream()
                 .map(each -> each.name().equals(name) ? new Parameter(name, value) : each)
                 .toList());

@@ -1,6 +1,6 @@
 /**
  * HTTP as S3 speaks it: bucket and key of a request, headers, conditions, XML documents, error codes. Start
- * with {@link io.moorage.api.s3.http.S3Exchange}, which every handler gets. This package knows no stored data.
+ * with {@link io.moorage.api.s3.http.RequestHead}. This package knows no stored data.
  *
  * <p>{@link io.moorage.api.s3.http.S3ErrorCode} lists the errors with their statuses and messages. A handler throws an
  * {@link io.moorage.api.s3.http.S3Exception}, which writes itself as an XML document.

@@ -1,9 +1,9 @@
 package io.moorage.api.s3.lifecycle;
 
 import io.moorage.api.http.InternalRequest;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.crds.BucketTypes.LifecycleRule;
 import io.moorage.protocol.PercentCoding;
 import java.util.List;

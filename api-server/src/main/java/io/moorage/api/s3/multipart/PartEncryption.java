@@ -9,7 +9,7 @@ import io.moorage.client.CopiedRange;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;

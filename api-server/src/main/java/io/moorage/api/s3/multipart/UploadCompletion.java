@@ -1,5 +1,6 @@
 package io.moorage.api.s3.multipart;
 
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.body.ChecksumAlgorithm;
 import io.moorage.api.s3.body.MultipartDigests;
 import io.moorage.api.s3.body.ObjectChecksum;
@@ -10,7 +11,6 @@ import io.moorage.api.s3.encryption.ObjectEncryption;
 import io.moorage.api.s3.http.ReadConditions.EntityTags;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlReader;
 import io.moorage.api.s3.http.XmlReader.Fields;

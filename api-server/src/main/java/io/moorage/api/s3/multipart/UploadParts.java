@@ -1,5 +1,6 @@
 package io.moorage.api.s3.multipart;
 
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.body.ChecksumAlgorithm;
 import io.moorage.api.s3.body.ObjectChecksum;
 import io.moorage.api.s3.body.RunningChecksum;
@@ -12,7 +13,6 @@ import io.moorage.api.s3.encryption.ObjectEncryption;
 import io.moorage.api.s3.encryption.ObjectEncryption.Encryptor;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.multipart.Upload.ChecksumChoice;
 import io.moorage.api.s3.object.ContentFacts;
 import io.moorage.api.s3.object.CopySource;

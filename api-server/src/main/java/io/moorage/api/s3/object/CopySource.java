@@ -1,5 +1,6 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.bucket.Authorization;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.encryption.EncryptionInfo;
@@ -9,7 +10,6 @@ import io.moorage.api.s3.http.Query;
 import io.moorage.api.s3.http.ReadConditions;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.S3Target;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;

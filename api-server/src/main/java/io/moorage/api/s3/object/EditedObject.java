@@ -1,6 +1,7 @@
 package io.moorage.api.s3.object;
 
 import io.moorage.api.http.InternalRequest;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.body.ChecksumAlgorithm;
 import io.moorage.api.s3.body.ObjectChecksum;
 import io.moorage.api.s3.bucket.Acl;
@@ -10,7 +11,6 @@ import io.moorage.api.s3.bucket.ObjectLockConfiguration;
 import io.moorage.api.s3.bucket.ObjectRetention;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.client.VersionedStore;
 import io.moorage.protocol.tree.ContentMetadata;
 import io.moorage.protocol.tree.FileModes;

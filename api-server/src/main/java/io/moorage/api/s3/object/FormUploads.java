@@ -1,6 +1,7 @@
 package io.moorage.api.s3.object;
 
 import io.moorage.api.s3.auth.PostPolicy;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.auth.S3Signatures;
 import io.moorage.api.s3.body.ChecksumAlgorithm;
 import io.moorage.api.s3.body.Payload;
@@ -16,7 +17,6 @@ import io.moorage.api.s3.encryption.ObjectEncryption;
 import io.moorage.api.s3.http.Headers;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.S3Target;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.security.Authorizer.Permission;
@@ -117,7 +117,7 @@ public final class FormUploads {
             return content.digests();
         }));
         content.encryptor().ifPresent(used -> used.responseHeaders().forEach(exchange::setHeader));
-        content.bodyDigests().checksum().ifPresent(checksum -> checksum.setHeaders(exchange));
+        content.bodyDigests().checksum().ifPresent(exchange::setChecksum);
         return stored;
     }
 

@@ -1,8 +1,8 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.bucket.ObjectKeys;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlWriter;
 import io.moorage.protocol.PercentCoding;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.moorage.api.s3.object;
 
 import io.moorage.api.http.HttpDates;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.encryption.CustomerKey;
 import io.moorage.api.s3.encryption.ObjectEncryption;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlWriter;
 import java.util.Arrays;

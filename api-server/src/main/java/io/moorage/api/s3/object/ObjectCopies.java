@@ -1,6 +1,7 @@
 package io.moorage.api.s3.object;
 
 import io.moorage.api.http.HttpDates;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.body.ChecksumAlgorithm;
 import io.moorage.api.s3.body.ObjectChecksum;
 import io.moorage.api.s3.body.RunningChecksum;
@@ -14,7 +15,6 @@ import io.moorage.api.s3.encryption.ObjectEncryption;
 import io.moorage.api.s3.encryption.ObjectEncryption.Encryptor;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.client.CopiedRange;
 import io.moorage.client.EntryReader;

@@ -1,12 +1,12 @@
 package io.moorage.api.s3.object;
 
 import io.moorage.api.http.HttpDates;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.bucket.Authorization;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.bucket.ObjectKeys;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.client.EntryReader;
 import io.moorage.client.VersionedStore;
 import io.moorage.protocol.v1.Entry;

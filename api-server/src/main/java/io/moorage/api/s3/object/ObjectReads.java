@@ -2,6 +2,7 @@ package io.moorage.api.s3.object;
 
 import io.moorage.api.http.ByteRange;
 import io.moorage.api.http.HttpDates;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.encryption.CustomerKey;
 import io.moorage.api.s3.encryption.EncryptionInfo;
@@ -9,7 +10,6 @@ import io.moorage.api.s3.encryption.ObjectEncryption;
 import io.moorage.api.s3.http.ReadConditions;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.client.EntryReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -97,10 +97,10 @@ public final class ObjectReads {
             S3Exchange exchange, StoredObject object, Optional<Integer> partNumber, boolean whole) {
         Optional<ContentFacts> facts = object.facts();
         if (whole) {
-            facts.flatMap(ContentFacts::checksum).ifPresent(checksum -> checksum.setHeaders(exchange));
+            facts.flatMap(ContentFacts::checksum).ifPresent(exchange::setChecksum);
         } else if (partNumber.isPresent()) {
             facts.flatMap(known -> known.partChecksum(partNumber.get()))
-                    .ifPresent(checksum -> checksum.setHeaders(exchange));
+                    .ifPresent(exchange::setChecksum);
         }
     }
 

@@ -1,12 +1,12 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.bucket.Authorization;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.http.Query;
 import io.moorage.api.s3.http.ReadConditions;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Precondition;
 import java.util.Optional;

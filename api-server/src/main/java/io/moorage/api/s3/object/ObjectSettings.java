@@ -1,5 +1,6 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.bucket.AccessControlLists;
 import io.moorage.api.s3.bucket.Acl;
 import io.moorage.api.s3.bucket.Authorization;
@@ -9,7 +10,6 @@ import io.moorage.api.s3.bucket.ObjectRetention;
 import io.moorage.api.s3.bucket.Tags;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlReader;
 import io.moorage.client.VersionedStore;

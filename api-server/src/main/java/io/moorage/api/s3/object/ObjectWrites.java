@@ -1,5 +1,6 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.body.UploadBody;
 import io.moorage.api.s3.bucket.AccessControlLists;
 import io.moorage.api.s3.bucket.Acl;
@@ -11,7 +12,6 @@ import io.moorage.api.s3.encryption.ObjectEncryption;
 import io.moorage.api.s3.encryption.ObjectEncryption.Encryptor;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.protocol.EntryEncryption;
@@ -95,7 +95,7 @@ public final class ObjectWrites {
             encryptor.ifPresent(used -> used.responseHeaders().forEach(exchange::setHeader));
         }
         exchange.setHeader("ETag", stored.quotedEtag());
-        body.digests().checksum().ifPresent(checksum -> checksum.setHeaders(exchange));
+        body.digests().checksum().ifPresent(exchange::setChecksum);
         stored.setHeadersOfWrite(exchange, bucket);
         exchange.respond(200);
     }

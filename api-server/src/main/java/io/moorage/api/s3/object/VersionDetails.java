@@ -2,11 +2,11 @@ package io.moorage.api.s3.object;
 
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.http.InternalRequest;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.bucket.ObjectKeys;
 import io.moorage.api.s3.bucket.ObjectRetention;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.api.s3.http.XmlWriter;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.security.ListingRights;

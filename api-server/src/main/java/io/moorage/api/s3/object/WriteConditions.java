@@ -1,13 +1,13 @@
 package io.moorage.api.s3.object;
 
 import io.moorage.api.http.InternalRequest;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.bucket.ObjectKeys;
 import io.moorage.api.s3.http.Headers;
 import io.moorage.api.s3.http.ReadConditions.EntityTags;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VersionedStore;
 import io.moorage.protocol.v1.Entry;

@@ -1,8 +1,8 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.bucket.ObjectKeys;
-import io.moorage.api.s3.http.S3Exchange;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VersionedStore;
 import io.moorage.protocol.v1.Entry;

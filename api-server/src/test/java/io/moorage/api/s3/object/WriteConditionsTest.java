@@ -12,7 +12,7 @@ import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.VolumeStore;
+import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;

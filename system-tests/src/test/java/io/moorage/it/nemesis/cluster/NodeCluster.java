@@ -4,7 +4,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.NameResolverProvider;
 import io.grpc.NameResolverRegistry;
-import io.moorage.client.MoorageClient;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupShards;
@@ -12,6 +11,7 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.rpc.ClusterAdmin;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.it.nemesis.history.Timeline;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.stripe.ErasureCode;

@@ -1,6 +1,11 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
 import com.google.protobuf.ByteString;
+import io.moorage.client.CallOptions;
+import io.moorage.client.EntryReader;
+import io.moorage.client.MoorageException;
+import io.moorage.client.PutOptions;
+import io.moorage.client.VolumeRef;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryChange;
 import io.moorage.protocol.v1.ListResponse;

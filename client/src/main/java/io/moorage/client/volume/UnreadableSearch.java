@@ -1,11 +1,13 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
 import com.google.common.collect.Iterables;
 import com.google.common.collect.LinkedHashMultimap;
 import com.google.common.collect.SetMultimap;
 import com.google.common.io.BaseEncoding;
 import com.google.protobuf.ByteString;
-import io.moorage.client.VolumeStore.UnreadableEntries;
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.ReplicaHealth;
@@ -13,6 +15,7 @@ import io.moorage.client.form.ClusterKeys;
 import io.moorage.client.rpc.CallFailure;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupCalls;
+import io.moorage.client.volume.VolumeStore.UnreadableEntries;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.Lenders;

@@ -1,6 +1,7 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.moorage.client.MoorageException;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.ErrorCode;
 import java.time.Duration;

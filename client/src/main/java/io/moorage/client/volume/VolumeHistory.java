@@ -1,5 +1,8 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.rpc.Backoff;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.protocol.SnapshotNames;

@@ -1,4 +1,4 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

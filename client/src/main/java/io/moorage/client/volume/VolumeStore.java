@@ -1,5 +1,7 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
+import io.moorage.client.MoorageException;
+import io.moorage.client.VersionedStore;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.KeptEntry;
 import java.util.List;

@@ -1,7 +1,8 @@
-package io.moorage.client;
+package io.moorage.client.pins;
 
 import com.google.common.collect.Iterators;
 import io.grpc.StatusRuntimeException;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;

@@ -1,14 +1,21 @@
-package io.moorage.api.s3.http;
+package io.moorage.api.s3.auth;
 
 import io.javalin.http.Context;
 import io.moorage.api.http.CapturedResponse;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.http.HttpExchange;
-import io.moorage.api.s3.auth.PolicyRequest;
 import io.moorage.api.s3.auth.SignatureV4Verifier.Authentication;
 import io.moorage.api.s3.body.ChecksumAlgorithm;
+import io.moorage.api.s3.body.ObjectChecksum;
 import io.moorage.api.s3.body.Payload;
 import io.moorage.api.s3.body.UploadBody;
+import io.moorage.api.s3.http.Headers;
+import io.moorage.api.s3.http.Query;
+import io.moorage.api.s3.http.RequestHead;
+import io.moorage.api.s3.http.S3ErrorCode;
+import io.moorage.api.s3.http.S3Exception;
+import io.moorage.api.s3.http.S3Target;
+import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.Principal;
@@ -247,6 +254,12 @@ public final class S3Exchange {
     public S3Exchange setHeader(String name, String value) {
         context.header(name, value);
         return this;
+    }
+
+    /** Sets the response headers that report the checksum of an object. */
+    public void setChecksum(ObjectChecksum checksum) {
+        setHeader(checksum.algorithm().header(), checksum.value());
+        setHeader("x-amz-checksum-type", checksum.type().name());
     }
 
     /**

@@ -1,5 +1,8 @@
-package io.moorage.client;
+package io.moorage.client.pins;
 
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.rpc.GroupDirectory;
 import io.moorage.client.rpc.NodeChannels;
@@ -33,7 +36,7 @@ public final class PinManager implements AutoCloseable {
     private final ReaderPins pins;
     private final GraceRenewals graces;
 
-    PinManager(GroupCalls calls, NodeChannels channels, GroupDirectory directory) {
+    public PinManager(GroupCalls calls, NodeChannels channels, GroupDirectory directory) {
         this.pins = new ReaderPins(
                 (volume, command, options) ->
                         calls.submit(volume, command, options).getPin(),
@@ -58,13 +61,14 @@ public final class PinManager implements AutoCloseable {
     }
 
     /** See {@link ReaderPins#share}. */
-    ReaderPins.Held share(VolumeRef volume, Entry entry, long asOfVersion) {
+    public ReaderPins.Held share(VolumeRef volume, Entry entry, long asOfVersion) {
         start();
         return pins.share(volume, entry, asOfVersion);
     }
 
     /** Protects an entry until the result is closed. Calls no node. @param pin null if the read has none yet */
-    OpenRead protect(VolumeRef volume, Entry entry, long asOfVersion, ReaderPins.Held pin, OpenRead.Lookup lookup) {
+    public OpenRead protect(
+            VolumeRef volume, Entry entry, long asOfVersion, ReaderPins.Held pin, OpenRead.Lookup lookup) {
         start();
         OpenRead read = new OpenRead(volume, entry, asOfVersion, pin, lookup, pins, reads::remove);
         reads.add(read);

@@ -1,5 +1,8 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.ComposeOptions;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.rpc.CallFailure;

@@ -1,6 +1,9 @@
-package io.moorage.client;
+package io.moorage.client.pins;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VersionedStore;
+import io.moorage.client.VolumeRef;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.VersionSelector;
@@ -24,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * </ol>
  */
 @NullMarked
-final class OpenRead {
+public final class OpenRead {
     private static final Logger LOG = LoggerFactory.getLogger(OpenRead.class);
     private static final long PIN_AFTER_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -34,7 +37,7 @@ final class OpenRead {
     private static final long RETRY_NANOS = Duration.ofSeconds(5).toNanos();
 
     /** Reads the key again. */
-    interface Lookup {
+    public interface Lookup {
         /**
          * Returns the default instance if there is no such entry.
          *
@@ -169,7 +172,7 @@ final class OpenRead {
     }
 
     /** Reads the same version of the entry again, to learn where its extents are now. */
-    Optional<Entry> locate() {
+    public Optional<Entry> locate() {
         ReaderPins.Held held = pin();
         long state = held == null ? asOfVersion : held.version();
         Optional<Entry> found =
@@ -198,7 +201,7 @@ final class OpenRead {
     }
 
     /** Ends the protection, without waiting for the group. Idempotent. */
-    synchronized void close() {
+    public synchronized void close() {
         isClosed = true;
         dropPin();
         onClose.accept(this);

@@ -1,9 +1,10 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Expiry;
 import com.google.protobuf.ByteString;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.transfer.ExtentRanges;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.FileRef;

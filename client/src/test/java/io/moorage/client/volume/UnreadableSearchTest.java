@@ -1,7 +1,8 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.GroupId;

@@ -1,8 +1,12 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
 import com.google.common.collect.Iterables;
 import com.google.common.io.ByteSource;
 import com.google.common.io.ByteStreams;
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.PutOptions;
+import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.ComposeOptions;
 import io.moorage.client.VersionedStore.CopyOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;

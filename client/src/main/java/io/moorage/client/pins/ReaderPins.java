@@ -1,7 +1,10 @@
-package io.moorage.client;
+package io.moorage.client.pins;
 
 import com.google.common.base.Throwables;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CreatePin;
 import io.moorage.protocol.v1.Entry;
@@ -28,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * process dies. It keeps a whole state of a volume, so a crowd of readers needs only a few. Thread-safe.
  */
 @NullMarked
-final class ReaderPins {
+public final class ReaderPins {
     private static final Logger LOG = LoggerFactory.getLogger(ReaderPins.class);
     private static final long TTL_MS = Duration.ofSeconds(90).toMillis();
     private static final long RENEWAL_NANOS = Duration.ofSeconds(25).toNanos();
@@ -140,7 +143,7 @@ final class ReaderPins {
     }
 
     /** A pin. Each of its users releases it once. */
-    final class Held {
+    public final class Held {
         private final VolumeRef volume;
         private final PinResult result;
         private final long createdNanos;
@@ -177,7 +180,7 @@ final class ReaderPins {
             return result;
         }
 
-        long version() {
+        public long version() {
             return result.getPin().getVersion();
         }
 
@@ -200,7 +203,7 @@ final class ReaderPins {
         }
 
         /** Does not wait for the group. */
-        synchronized void release() {
+        public synchronized void release() {
             users--;
             releasedNanos = nowNanos();
         }

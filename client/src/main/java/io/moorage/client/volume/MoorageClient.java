@@ -1,11 +1,15 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.cache.ExtentCache;
 import io.moorage.client.cold.ColdTier;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.client.kv.GroupKv;
 import io.moorage.client.kv.Kv;
 import io.moorage.client.kv.LeaseRenewer;
+import io.moorage.client.pins.PinManager;
 import io.moorage.client.rpc.CallCounts;
 import io.moorage.client.rpc.ChangeCalls;
 import io.moorage.client.rpc.ClusterAdmin;
@@ -88,7 +92,7 @@ public final class MoorageClient implements AutoCloseable {
 
     /** Returns the entries of a volume as keys and values. */
     public Kv kv(VolumeRef volume) {
-        return new GroupKv(volume, calls, changes, store(volume), leases);
+        return new GroupKv(volume, calls, changes, store(volume)::open, leases);
     }
 
     /** Reads the extents of a volume as they are stored. For relocations, as are the next three. */

@@ -1,5 +1,10 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
+import io.moorage.client.CallOptions;
+import io.moorage.client.CopiedRange;
+import io.moorage.client.EntryReader;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.client.transfer.ContentWriter;
 import io.moorage.client.transfer.ContentWriter.Cutting;

@@ -1,5 +1,10 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
+import io.moorage.client.CallOptions;
+import io.moorage.client.CopiedRange;
+import io.moorage.client.EntryReader;
+import io.moorage.client.MoorageException;
+import io.moorage.client.PutOptions;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Consistency;

@@ -1,7 +1,10 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
 import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.rpc.CommandBatches;
 import io.moorage.client.rpc.GroupCalls;

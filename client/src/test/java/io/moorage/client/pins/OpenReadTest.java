@@ -1,10 +1,13 @@
-package io.moorage.client;
+package io.moorage.client.pins;
 
 import static io.moorage.protocol.v1.Command.OperationCase.CREATE_PIN;
 import static io.moorage.protocol.v1.Command.OperationCase.RELEASE_PIN;
 import static io.moorage.protocol.v1.Command.OperationCase.RENEW_PIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Command.OperationCase;

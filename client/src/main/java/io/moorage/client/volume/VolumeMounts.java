@@ -1,7 +1,11 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
 import com.google.common.base.Strings;
 import com.google.protobuf.ByteString;
+import io.moorage.client.CallOptions;
+import io.moorage.client.EntryReader;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;

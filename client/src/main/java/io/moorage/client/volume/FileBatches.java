@@ -1,7 +1,11 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
 import com.google.protobuf.ByteString;
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;
+import io.moorage.client.VolumeRef;
 import io.moorage.client.rpc.CommandBatches;
 import io.moorage.client.rpc.GroupCalls;
 import io.moorage.protocol.StoreLimits;

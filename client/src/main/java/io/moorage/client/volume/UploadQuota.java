@@ -1,5 +1,8 @@
-package io.moorage.client;
+package io.moorage.client.volume;
 
+import io.moorage.client.CallOptions;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VersionedStore;
 import io.moorage.client.form.BodyBuffer;
 import io.moorage.client.rpc.StoreMessages;
 import io.moorage.protocol.ByteSize;
