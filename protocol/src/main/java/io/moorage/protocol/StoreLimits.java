@@ -1,6 +1,5 @@
 package io.moorage.protocol;
 
-import io.moorage.protocol.memory.SharedLimit;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;

@@ -1,6 +1,5 @@
 package io.moorage.protocol.errors;
 
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Failure;
 import io.moorage.protocol.v1.RefusalDetail;

@@ -1,6 +1,5 @@
 package io.moorage.protocol.tree;
 
-import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.CreateCall;
 import io.moorage.protocol.v1.ExtendedAttribute;
 import io.moorage.protocol.v1.FileTimestamp;
