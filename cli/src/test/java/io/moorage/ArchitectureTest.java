@@ -8,6 +8,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -162,6 +163,51 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat()
             .resideInAPackage("java.util.concurrent..");
+
+    /** Each package of the store may use only those before it, so they form no cycle. */
+    @ArchTest
+    static void packagesOfTheStoreDependDownwards(JavaClasses classes) {
+        String store = ROOT + "node.store";
+        List<String> order = Stream.of(
+                        ".command",
+                        ".record",
+                        ".state",
+                        ".requests",
+                        ".extents",
+                        ".versions",
+                        ".entries",
+                        ".leases",
+                        ".trees",
+                        ".operations",
+                        ".history",
+                        ".mounts",
+                        ".volumes",
+                        ".scans",
+                        "",
+                        ".repair")
+                .map(store::concat)
+                .toList();
+        for (JavaClass origin : classes.that(resideInAPackage(store + ".."))) {
+            assertThat(order).contains(origin.getPackageName());
+            assertThat(origin.getDirectDependenciesFromSelf())
+                    .noneMatch(dependency -> order.indexOf(
+                                    dependency.getTargetClass().getPackageName())
+                            > order.indexOf(origin.getPackageName()));
+        }
+    }
+
+    @ArchTest
+    static final ArchRule onlyOnePackageOfTheStoreKnowsTheIdsOfVersions = noClasses()
+            .that()
+            .resideInAPackage("io.moorage.node.store..")
+            .and()
+            .resideOutsideOfPackages("..store.versions", "..store.record")
+            .should()
+            .accessTargetWhere(DescribedPredicate.<JavaAccess<?>>describe(
+                    "the target tells a null version from others",
+                    access -> access.getTarget()
+                            .getFullName()
+                            .matches(".*\\.(Entry(\\$Builder)?\\.(get|set|clear)Versioned|Keys\\.nullVersion)\\(.*")));
 
     @ArchTest
     static final ArchRule theRecordLayerKnowsNoVolumes = noClasses()

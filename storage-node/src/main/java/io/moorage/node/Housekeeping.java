@@ -12,6 +12,7 @@ import io.moorage.node.replica.StateDamage;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore;
+import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.errors.Reasons;
 import io.moorage.protocol.tasks.RecurringTask;
 import io.moorage.protocol.tasks.TaskRunner;
@@ -259,7 +260,7 @@ final class Housekeeping {
 
     /** Sends a hash of the leader's state through the log. A member whose state has another hash at that index halts. */
     private void verifyState(UUID group) {
-        GroupStore.Position position = raft.replica(group).store().position();
+        Versions.Position position = raft.replica(group).store().position();
         Long former = comparedIndexes.get(group);
         boolean isOnlyComparisonNew = former != null && position.index() == former + 1;
         if (isOnlyComparisonNew && comparisons % QUIET_COMPARISON_ROUNDS != 0) {

@@ -33,7 +33,7 @@ import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.rpc.PeerClient.PreVote;
-import io.moorage.node.store.GroupStore;
+import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -389,7 +389,7 @@ public final class RaftHost implements AutoCloseable {
 
     /** Returns committed commands of a volume from this replica's log. */
     public ReadLogResponse readLog(UUID group, ReadLogRequest request) {
-        GroupStore.Position applied = groups.replica(group).store().position();
+        Versions.Position applied = groups.replica(group).store().position();
         return LogReader.read(
                 groups.division(group).getRaftLog(), groups.replica(group).logCipher(), applied, request);
     }

@@ -2,7 +2,7 @@ package io.moorage.node.replica;
 
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.rpc.CallException;
-import io.moorage.node.store.GroupStore;
+import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.v1.CheckpointFile;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.OpenCheckpointRequest;
@@ -41,14 +41,14 @@ public final class Checkpoints implements AutoCloseable {
     public static final class Checkpoint {
         private final String id;
         private final Path directory;
-        private final GroupStore.Position position;
+        private final Versions.Position position;
         private final List<CheckpointFile> files;
         private final LogHolds.Hold hold;
 
         private Checkpoint(
                 String id,
                 Path directory,
-                GroupStore.Position position,
+                Versions.Position position,
                 List<CheckpointFile> files,
                 LogHolds.Hold hold) {
             this.id = id;
@@ -62,7 +62,7 @@ public final class Checkpoints implements AutoCloseable {
             return id;
         }
 
-        public GroupStore.Position position() {
+        public Versions.Position position() {
             return position;
         }
 
@@ -100,7 +100,7 @@ public final class Checkpoints implements AutoCloseable {
         String id = UUID.randomUUID().toString();
         Path directory = root.resolve(id);
         try {
-            GroupStore.Position position = replica.checkpoint(directory);
+            Versions.Position position = replica.checkpoint(directory);
             if (position.index() < request.getMinIndex()) {
                 throw ApplyWaiters.notApplied(request.getMinIndex(), position.index());
             }

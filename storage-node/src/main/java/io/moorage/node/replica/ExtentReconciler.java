@@ -8,8 +8,9 @@ import io.moorage.node.extent.IndexNotes;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
-import io.moorage.node.store.GroupStore.ExtentCopy;
-import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.node.store.command.Versions;
+import io.moorage.node.store.extents.HeldExtents.ExtentCopy;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Member;
 import java.io.IOException;
@@ -78,7 +79,7 @@ final class ExtentReconciler {
     private final Object following = new Object();
 
     /** The state whose changes were all seen. */
-    private GroupStore.Position followed;
+    private Versions.Position followed;
 
     private long database;
     private Inventory savedInventory;

@@ -1,7 +1,7 @@
 package io.moorage.node.replica;
 
 import io.moorage.node.extent.IndexNotes;
-import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.node.store.record.ExtentRef;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.moorage.node.replica;
 
 import io.moorage.node.store.GroupStore.ApplyOutcome;
-import io.moorage.node.store.GroupStore.NameChange;
+import io.moorage.node.store.trees.FileTree.NameChange;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Consistency;

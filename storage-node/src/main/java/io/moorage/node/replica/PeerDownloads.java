@@ -4,7 +4,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.rpc.PeerClient;
-import io.moorage.node.store.GroupStore;
+import io.moorage.node.store.command.Versions;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.CheckpointChunk;
@@ -60,7 +61,7 @@ final class PeerDownloads {
      * @return the position of the copy
      * @throws IOException if no member has applied {@code minIndex}, or none could be copied from
      */
-    GroupStore.Position state(Path directory, long minIndex, String leader) throws IOException {
+    Versions.Position state(Path directory, long minIndex, String leader) throws IOException {
         IOException last = new IOException("group " + group + ": no other member is known");
         Set<String> addresses = new LinkedHashSet<>();
         if (!leader.isEmpty()) {
@@ -79,7 +80,7 @@ final class PeerDownloads {
     }
 
     /** Asks the members in turn for the bytes of an inline extent, until {@code accepts} returns true. Returns whether it did. */
-    boolean inline(GroupStore.ExtentRef extent, Predicate<ByteString> accepts) {
+    boolean inline(ExtentRef extent, Predicate<ByteString> accepts) {
         ReadInlineRequest request = ReadInlineRequest.newBuilder()
                 .setGroupId(groupId)
                 .setVolumeId(extent.volumeId())
@@ -101,7 +102,7 @@ final class PeerDownloads {
         return false;
     }
 
-    private GroupStore.Position stateFrom(String address, Path directory, long minIndex) throws IOException {
+    private Versions.Position stateFrom(String address, Path directory, long minIndex) throws IOException {
         ReplicaServiceGrpc.ReplicaServiceBlockingStub stub =
                 ReplicaServiceGrpc.newBlockingStub(client.channel(address));
         OpenCheckpointResponse checkpoint = stub.withDeadlineAfter(60, TimeUnit.SECONDS)
@@ -127,7 +128,7 @@ final class PeerDownloads {
                     address,
                     checkpoint.getFilesCount(),
                     bytes);
-            return new GroupStore.Position(checkpoint.getTerm(), checkpoint.getIndex(), 0, 0, 0, 0);
+            return new Versions.Position(checkpoint.getTerm(), checkpoint.getIndex(), 0, 0, 0, 0);
         } finally {
             try {
                 stub.withDeadlineAfter(5, TimeUnit.SECONDS)

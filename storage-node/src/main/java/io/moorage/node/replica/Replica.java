@@ -13,6 +13,8 @@ import io.moorage.node.rpc.CallException;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.StoreView;
+import io.moorage.node.store.command.Versions;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.protocol.errors.Reasons;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.ErrorCode;
@@ -332,7 +334,7 @@ public final class Replica {
      * @param minIndex log index that the copy must have applied, exclusive
      * @param leader address of the leader; empty if unknown
      */
-    public CompletableFuture<GroupStore.Position> downloadState(long minIndex, String leader) {
+    public CompletableFuture<Versions.Position> downloadState(long minIndex, String leader) {
         lifecycle.become(State.DOWNLOADING_STATE);
         return CompletableFuture.supplyAsync(
                         () -> {
@@ -386,7 +388,7 @@ public final class Replica {
     }
 
     /** Copies the present state to a new directory, by hard links. Returns the position of the copy. */
-    public GroupStore.Position checkpoint(Path target) throws IOException {
+    public Versions.Position checkpoint(Path target) throws IOException {
         long stamp = stateLock.readLock();
         try {
             store.checkpoint(target);
@@ -423,7 +425,7 @@ public final class Replica {
     }
 
     /** Returns the extents of a volume of which this replica is known to have no good copy. */
-    public List<GroupStore.ExtentRef> missingOf(long volume) {
+    public List<ExtentRef> missingOf(long volume) {
         return reconciler.missingOf(volume);
     }
 
@@ -554,7 +556,7 @@ public final class Replica {
     }
 
     /** Fetches the bytes of a small file from another member, and stores them again. Returns false if no member delivers them. */
-    public boolean mendInline(GroupStore.ExtentRef extent) {
+    public boolean mendInline(ExtentRef extent) {
         return peers.inline(extent, bytes -> {
             // The view keeps the state from being replaced or closed.
             try (Reading reading = readNow()) {

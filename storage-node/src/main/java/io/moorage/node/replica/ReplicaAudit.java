@@ -4,8 +4,8 @@ import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.replica.AuditPosition.Part;
-import io.moorage.node.store.GroupStore;
-import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.node.store.command.Versions;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.errors.Reasons;
 import java.io.IOException;
@@ -257,7 +257,7 @@ final class ReplicaAudit {
             return page.size() < records;
         });
         ExtentKey last = null;
-        GroupStore.Position state = replica.store().get().position();
+        Versions.Position state = replica.store().get().position();
         try (Replica.Reading reading = replica.readNow().get()) {
             for (Map.Entry<ExtentKey, ExtentLocation> stored : page.entrySet()) {
                 last = stored.getKey();

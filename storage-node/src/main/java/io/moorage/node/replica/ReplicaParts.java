@@ -2,8 +2,8 @@ package io.moorage.node.replica;
 
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.store.GroupStore;
-import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.StoreView;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.Slot;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.moorage.node.replica;
 
 import io.moorage.node.extent.ExtentKey;
-import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Redundancy;

@@ -4,9 +4,9 @@ import io.moorage.node.disk.DurableFiles;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.kv.RocksKeyValueStore;
-import io.moorage.node.store.GroupStore;
-import io.moorage.node.store.LostContent;
 import io.moorage.node.store.StoreView;
+import io.moorage.node.store.extents.LostContent;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.protocol.tasks.ExponentialBackoff;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -54,7 +54,7 @@ public final class StateDamage {
     private final Path file;
     private volatile Level level = Level.NONE;
     private volatile Set<Long> volumes = Set.of();
-    private final Queue<GroupStore.ExtentRef> unreadable = new ConcurrentLinkedQueue<>();
+    private final Queue<ExtentRef> unreadable = new ConcurrentLinkedQueue<>();
     private volatile long nextMendNanos = System.nanoTime();
     private long backOffMs;
     private volatile boolean isStranded;
@@ -213,14 +213,14 @@ public final class StateDamage {
      *
      * @param mend returns whether it has stored the content again
      */
-    public void mendContents(Predicate<GroupStore.ExtentRef> mend) {
+    public void mendContents(Predicate<ExtentRef> mend) {
         if (System.nanoTime() - nextMendNanos < 0) {
             return;
         }
         long endNanos = System.nanoTime() + MEND_TURN.toNanos();
         boolean hasFailed = false;
         for (int left = unreadable.size(); left > 0 && System.nanoTime() - endNanos < 0; left--) {
-            GroupStore.ExtentRef extent = unreadable.poll();
+            ExtentRef extent = unreadable.poll();
             if (extent != null && mend.test(extent)) {
                 checkedVersion = -1;
                 backOffMs = 0;

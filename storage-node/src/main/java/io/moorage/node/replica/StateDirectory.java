@@ -9,6 +9,7 @@ import io.moorage.node.kv.Manifest;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.StoreView;
+import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.tree.SystemFiles;
 import java.io.IOException;
@@ -131,7 +132,7 @@ public final class StateDirectory {
         }
         try {
             GroupStore store = open(state);
-            GroupStore.Position position = store.position();
+            Versions.Position position = store.position();
             owner.accept(store);
             return new Stored(position.term(), position.index(), isCopy, "");
         } catch (IOException | StoreIoException e) {
@@ -237,8 +238,8 @@ public final class StateDirectory {
      * @param leader address of the leader, which is asked first; empty if unknown
      * @throws IOException if no member has applied {@code minIndex}, or the copy failed or is incomplete
      */
-    GroupStore.Position download(PeerDownloads peers, long minIndex, String leader) throws IOException {
-        GroupStore.Position announced = peers.state(incoming, minIndex, leader);
+    Versions.Position download(PeerDownloads peers, long minIndex, String leader) throws IOException {
+        Versions.Position announced = peers.state(incoming, minIndex, leader);
         // A copy that cannot be opened must not replace a state that can. Nor must an empty one: if open() has just
         // deleted incoming/, RocksDB creates a new store there.
         long copied = positionOf(incoming).index();
@@ -252,7 +253,7 @@ public final class StateDirectory {
     }
 
     /** The position of a checkpoint in any directory. */
-    GroupStore.Position positionOf(Path checkpoint) throws IOException {
+    Versions.Position positionOf(Path checkpoint) throws IOException {
         try (GroupStore copy = open(checkpoint)) {
             return copy.position();
         }

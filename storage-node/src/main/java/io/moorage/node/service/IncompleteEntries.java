@@ -3,9 +3,9 @@ package io.moorage.node.service;
 import io.moorage.node.extent.ExtentKey;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.replica.Replica;
-import io.moorage.node.store.LostAndFound;
 import io.moorage.node.store.StoreView;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.extents.LostContent;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.ExtentForms;
 import io.moorage.protocol.v1.CheckReferencesResponse;
@@ -141,7 +141,7 @@ final class IncompleteEntries {
             }
         }
         if (incomplete.getExtentsCount() > 0) {
-            if (entry.getKey().startsWith(LostAndFound.PREFIX)) {
+            if (entry.getKey().startsWith(LostContent.NOTE_PREFIX)) {
                 incomplete.addAllMetadata(entry.getMetadataList());
             }
             Entry built = incomplete

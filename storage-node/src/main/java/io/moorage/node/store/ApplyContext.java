@@ -3,15 +3,63 @@ package io.moorage.node.store;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.Transaction;
-import io.moorage.node.store.GroupStore.ExtentCopy;
-import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.command.CommandValidator;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
-import io.moorage.node.store.record.Invariant;
+import io.moorage.node.store.entries.ChangeFeedWriter;
+import io.moorage.node.store.entries.CurrentEntries;
+import io.moorage.node.store.entries.DefaultEncryption;
+import io.moorage.node.store.entries.EntryContext;
+import io.moorage.node.store.entries.Originals;
+import io.moorage.node.store.extents.ExtentContext;
+import io.moorage.node.store.extents.ExtentOutbox;
+import io.moorage.node.store.extents.ExtentPages;
+import io.moorage.node.store.extents.ExtentReferences;
+import io.moorage.node.store.extents.HeldExtents;
+import io.moorage.node.store.extents.HeldExtents.ExtentCopy;
+import io.moorage.node.store.extents.ReadTimes;
+import io.moorage.node.store.extents.StoredRedundancy;
+import io.moorage.node.store.history.CloneOperations;
+import io.moorage.node.store.history.EntryOverlay;
+import io.moorage.node.store.history.HistoryContext;
+import io.moorage.node.store.history.LargeRestore;
+import io.moorage.node.store.history.PinOperations;
+import io.moorage.node.store.history.ReplicationOperations;
+import io.moorage.node.store.history.RestoreOperation;
+import io.moorage.node.store.leases.DormantSessions;
+import io.moorage.node.store.leases.Exclusions;
+import io.moorage.node.store.leases.Leases;
+import io.moorage.node.store.mounts.MountCallContext;
+import io.moorage.node.store.mounts.MountOperations;
+import io.moorage.node.store.mounts.RangeLocks;
+import io.moorage.node.store.mounts.RangeWrites;
+import io.moorage.node.store.operations.ComposeOperation;
+import io.moorage.node.store.operations.EntryOperations;
+import io.moorage.node.store.operations.OperationContext;
+import io.moorage.node.store.operations.TransactOperations;
+import io.moorage.node.store.operations.TreeOperations;
+import io.moorage.node.store.operations.VersionOperations;
+import io.moorage.node.store.record.EntryRecords;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.node.store.record.Keys;
+import io.moorage.node.store.requests.Sessions;
+import io.moorage.node.store.state.GroupTime;
+import io.moorage.node.store.state.HistoryWindow;
+import io.moorage.node.store.state.VolumeState;
+import io.moorage.node.store.state.Volumes;
+import io.moorage.node.store.trees.FileTree;
+import io.moorage.node.store.trees.HardLinks;
+import io.moorage.node.store.trees.TreeBuild;
+import io.moorage.node.store.trees.TreeContext;
+import io.moorage.node.store.volumes.Emigration;
+import io.moorage.node.store.volumes.Tombstones;
+import io.moorage.node.store.volumes.TreeMove;
+import io.moorage.node.store.volumes.VolumeContext;
+import io.moorage.node.store.volumes.VolumeImport;
+import io.moorage.node.store.volumes.VolumeManagement;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.format.StoreFormat;
+import io.moorage.protocol.v1.CloneProgress;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Done;
 import io.moorage.protocol.v1.Entry;
@@ -20,6 +68,7 @@ import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.RefusalReason;
 import io.moorage.protocol.v1.Result;
+import io.moorage.protocol.v1.VolumeSpec;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,60 +76,62 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Applies the commands of one log entry: hands each to the operations that know its subject. The operations share the fields
- * of this class.
+ * Applies the commands of one log entry: hands each to the package that knows its subject. A package sees this object only through its own
+ * interface, which extends {@code CommandContext}.
  */
-final class ApplyContext {
-    final Transaction transaction;
-    final Volumes volumes;
-    final Leases leases;
-    final Sessions sessions;
-    /** Group time, see {@link GroupStore.Position}. */
-    long timeMs;
-    /** Lease time, see {@link GroupStore.Position}. */
-    long leaseMs;
+final class ApplyContext
+        implements ExtentContext,
+                EntryContext,
+                TreeContext,
+                OperationContext,
+                HistoryContext,
+                MountCallContext,
+                VolumeContext {
+    private final Transaction transaction;
+    private final Volumes volumes;
+    private final Leases leases;
+    private final Sessions sessions;
+    private long timeMs;
+    private long leaseMs;
 
     /** For the {@link GroupStore.ApplyOutcome}, as are the next five. */
-    final List<ExtentRef> referenced = new ArrayList<>();
+    private final List<ExtentRef> referenced = new ArrayList<>();
 
-    final List<ExtentRef> released = new ArrayList<>();
-    final List<ExtentCopy> copies = new ArrayList<>();
-    final List<Long> droppedVolumes = new ArrayList<>();
-    final Set<Long> changedVolumes = new TreeSet<>();
-    final Set<GroupStore.NameChange> changedNames = new LinkedHashSet<>();
+    private final List<ExtentRef> released = new ArrayList<>();
+    private final List<ExtentCopy> copies = new ArrayList<>();
+    private final List<Long> droppedVolumes = new ArrayList<>();
+    private final Set<Long> changedVolumes = new TreeSet<>();
+    private final Set<FileTree.NameChange> changedNames = new LinkedHashSet<>();
 
-    /** Version of the command that is being applied. */
-    long version;
-    /** Whether this command may name hidden keys. */
-    boolean hidden;
-    /** Whether this command writes copies, see {@link Originals}. */
-    boolean keepsOriginals;
+    private long version;
+    private boolean hidden;
+    private boolean keepsOriginals;
     /** The time of the step of an exclusive mount that is being applied; else 0. */
-    long deferredTimeMs;
+    private long deferredTimeMs;
 
     /** The keys that the present call of a mount has named and changed, for the audit log. */
-    final List<String> mountedKeys = new ArrayList<>();
+    private final List<String> mountedKeys = new ArrayList<>();
 
-    boolean hasNewRedundancy;
-    boolean hasNewPeakTime;
+    private boolean hasNewRedundancy;
+    private boolean hasNewPeakTime;
 
     private final long term;
     private final long index;
     private long indexOffset;
     private int format;
 
-    final ChangeFeedWriter changeFeed;
-    final ExtentPages pages;
-    final ExtentOutbox outbox;
-    final HistoryWindow historyWindow;
-    final CloneOperations clones;
-    final Emigration emigration;
-    final FileTree tree;
-    final HardLinks links;
-    final TreeBuild treeBuild;
-    final RangeLocks locks;
-    final Exclusions exclusions;
-    final DormantSessions dormant;
+    private final ChangeFeedWriter changeFeed;
+    private final ExtentPages pages;
+    private final ExtentOutbox outbox;
+    private final HistoryWindow historyWindow;
+    private final CloneOperations clones;
+    private final Emigration emigration;
+    private final FileTree tree;
+    private final HardLinks links;
+    private final TreeBuild treeBuild;
+    private final RangeLocks locks;
+    private final Exclusions exclusions;
+    private final DormantSessions dormant;
     private final RangeWrites rangeWrites;
     private final MountOperations mounts;
     private final HeldExtents heldExtents;
@@ -100,7 +151,7 @@ final class ApplyContext {
             Volumes volumes,
             Leases leases,
             Sessions sessions,
-            GroupStore.Position position,
+            Versions.Position position,
             int format,
             int pageFanOut) {
         this.transaction = transaction;
@@ -119,11 +170,11 @@ final class ApplyContext {
         this.historyWindow = new HistoryWindow(this);
         this.emigration = new Emigration(this);
         this.heldExtents = new HeldExtents(this);
-        this.entries = new CurrentEntries(this, changeFeed);
+        this.entries = new CurrentEntries(this, changeFeed, new ExtentReferences(this, changeFeed::retainValue));
         this.versions = new VersionOperations(this, entries);
-        this.entryOperations = new EntryOperations(this, entries, versions);
+        this.entryOperations = new EntryOperations(this, entries);
         this.trees = new TreeOperations(this, entries, versions);
-        this.treeMove = new TreeMove(this, entries, versions);
+        this.treeMove = new TreeMove(this, entries);
         this.compose = new ComposeOperation(this, entries);
         this.pins = new PinOperations(this, entries, versions);
         this.restore = new RestoreOperation(this, entries, pins);
@@ -141,8 +192,9 @@ final class ApplyContext {
     }
 
     /** Returns the position after this log entry, without its hash. */
-    GroupStore.Position position() {
-        return new GroupStore.Position(term, index, timeMs, leaseMs, 0, indexOffset);
+    @Override
+    public Versions.Position position() {
+        return new Versions.Position(term, index, timeMs, leaseMs, 0, indexOffset);
     }
 
     /** @param ordinal of the command in the log entry */
@@ -153,7 +205,8 @@ final class ApplyContext {
     }
 
     /** Makes the versions of all log entries greater than one of another group, from the present command on. */
-    void continueAfter(long otherVersion) {
+    @Override
+    public void continueAfter(long otherVersion) {
         indexOffset = Math.max(indexOffset, Versions.indexOf(otherVersion) + 1);
         beginCommand((int) (version % Versions.MAX_BATCH));
     }
@@ -202,7 +255,8 @@ final class ApplyContext {
             case SET_LOCK -> result.setChange(versions.setLock(volume(command), command.getSetLock()));
             case DELETE_VERSION -> result.setChange(versions.delete(volume(command), command.getDeleteVersion()));
             case SET_VERSIONING -> {
-                versions.setVersioning(volume(command), command.getSetVersioning());
+                VolumeState volume = volume(command);
+                volume.directories.setVersioning(this, volume, command.getSetVersioning());
                 result.setDone(Done.getDefaultInstance());
             }
             case JOIN_EXTENTS -> {
@@ -214,15 +268,14 @@ final class ApplyContext {
             case CREATE_VOLUME -> {
                 checkOpen();
                 StoredRedundancy.checkTakesVolumes(transaction);
-                result.setVolume(volumes.create(this, command.getCreateVolume().getSpec(), null)
-                        .toProto());
+                result.setVolume(createVolume(command.getCreateVolume().getSpec(), null).toProto());
             }
             case UPDATE_VOLUME -> {
-                result.setVolume(volumes.update(this, changeFeed, undeleted(command), command.getUpdateVolume()));
+                result.setVolume(VolumeManagement.update(this, undeleted(command), command.getUpdateVolume()));
                 dormant.forfeitNoted();
             }
             case DELETE_VOLUME ->
-                result.setVolume(volumes.delete(
+                result.setVolume(VolumeManagement.delete(
                         this, entries.references().borrowed(), pins, undeleted(command), command.getDeleteVolume()));
             case START_CLONE -> result.setVolume(clones.start(volume(command), command.getStartClone()));
             case CONTINUE_CLONE -> result.setVolume(clones.copyNext(undeleted(command), command.getContinueClone()));
@@ -241,7 +294,7 @@ final class ApplyContext {
                 result.setLease(leases.revoke(this, entries, volume(command), command.getRevokeLease()));
             case EXPIRE_LEASES -> result.setSweep(leases.expire(this, entries, command.getExpireLeases()));
             case BARRIER -> {
-                GroupTime.correct(this, command.getBarrier());
+                hasNewPeakTime |= GroupTime.correct(this, historyWindow, command.getBarrier(), this::setTimeMs);
                 result.setDone(Done.getDefaultInstance());
             }
             case VERIFY_STATE -> result.setDone(Done.getDefaultInstance());
@@ -284,6 +337,7 @@ final class ApplyContext {
             }
             case SET_REDUNDANCY -> {
                 StoredRedundancy.set(this, command.getSetRedundancy());
+                hasNewRedundancy = true;
                 result.setDone(Done.getDefaultInstance());
             }
             case RAISE_FORMAT -> {
@@ -307,12 +361,13 @@ final class ApplyContext {
     }
 
     /** Returns the time that files get from the present command. An exclusive mount has shown its own times already. */
-    long fileTimeMs() {
+    @Override
+    public long fileTimeMs() {
         return deferredTimeMs == 0 ? timeMs : deferredTimeMs;
     }
 
-    /** Returns the store format that the present command must write. */
-    int format() {
+    @Override
+    public int format() {
         return format;
     }
 
@@ -349,7 +404,8 @@ final class ApplyContext {
     }
 
     /** @throws Refusal UNAVAILABLE if the group takes nothing new */
-    void checkOpen() {
+    @Override
+    public void checkOpen() {
         if (transaction.get(Family.META, Keys.CLOSED) != null) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_UNAVAILABLE, "the group is being removed; use another one of the cluster");
@@ -362,7 +418,8 @@ final class ApplyContext {
      * @param openedAtMs when they were written
      * @throws Refusal UPLOAD_EXPIRED
      */
-    void checkUploadAge(long openedAtMs) {
+    @Override
+    public void checkUploadAge(long openedAtMs) {
         long age = timeMs - openedAtMs;
         if (age > StoreLimits.MAX_UPLOAD_TIME.toMillis()) {
             throw Refusal.because(
@@ -371,7 +428,8 @@ final class ApplyContext {
     }
 
     /** @throws Refusal INVALID_ARGUMENT or COMPACTED, unless a version is before the present command and its state is retained */
-    void requireEarlierState(VolumeState volume, long earlier) {
+    @Override
+    public void requireEarlierState(VolumeState volume, long earlier) {
         if (earlier <= 0 || earlier >= version) {
             throw Refusal.invalid("version " + earlier + " is not an earlier state of volume '" + volume.spec.getName()
                     + "'; use the version of a snapshot");
@@ -390,17 +448,19 @@ final class ApplyContext {
     }
 
     /** Returns the version of the state that clients see now. */
-    long presentState(VolumeState volume) {
+    @Override
+    public long presentState(VolumeState volume) {
         return volume.isHalfRestored() ? volume.restore.getFormerVersion() : version;
     }
 
-    /** Returns the records of a volume as clients see them: those of the transaction, unless they need an {@link EntryOverlay}. */
-    KeyValueReader reader(long volume) {
+    @Override
+    public KeyValueReader reader(long volume) {
         return reader(volumes.byId(volume), Long.MAX_VALUE);
     }
 
     /** Like {@link #reader(long)}, for walks before the first change. Its cursors refuse to occupy the apply thread for long. */
-    KeyValueReader boundedReader(VolumeState volume) {
+    @Override
+    public KeyValueReader boundedReader(VolumeState volume) {
         return reader(volume, EntryOverlay.MAX_SKIPPED_KEYS);
     }
 
@@ -413,19 +473,21 @@ final class ApplyContext {
                 : transaction;
     }
 
-    /** Returns the current entry under a key, or null if there is none. */
-    Entry currentEntry(long volume, byte[] key) {
+    @Override
+    public Entry currentEntry(long volume, byte[] key) {
         byte[] value = reader(volume).get(Family.HEAD, Keys.entry(volume, key));
-        return value == null ? null : parseEntry(value);
+        return value == null ? null : EntryRecords.parse(value);
     }
 
     /** Returns an entry of a volume without {@link ExtentPages}. */
-    Entry flat(long volume, Entry entry) {
+    @Override
+    public Entry flat(long volume, Entry entry) {
         return ExtentPages.flat(reader(volume), volume, entry);
     }
 
     /** Starts the next entry of a key. @param old the current entry, or null */
-    Entry.Builder newEntry(EntryKind kind, Entry old, long size, String contentType) {
+    @Override
+    public Entry.Builder newEntry(EntryKind kind, Entry old, long size, String contentType) {
         return Entry.newBuilder()
                 .setKind(kind)
                 .setVersion(version)
@@ -435,7 +497,181 @@ final class ApplyContext {
                 .setContentType(contentType);
     }
 
-    static Entry parseEntry(byte[] value) {
-        return Invariant.parse("an entry", Entry.parser(), value);
+    @Override
+    public void setTimeMs(long timeMs) {
+        this.timeMs = timeMs;
+    }
+
+    @Override
+    public void setLeaseMs(long leaseMs) {
+        this.leaseMs = leaseMs;
+    }
+
+    @Override
+    public void setDeferredTimeMs(long timeMs) {
+        deferredTimeMs = timeMs;
+    }
+
+    @Override
+    public VolumeState createVolume(VolumeSpec spec, CloneProgress cloning) {
+        return VolumeManagement.create(this, spec, cloning);
+    }
+
+    @Override
+    public boolean sweepTombstones(int limit) {
+        return new Tombstones(this, entries.references(), limit).sweep();
+    }
+
+    @Override
+    public Transaction transaction() {
+        return transaction;
+    }
+
+    @Override
+    public Volumes volumes() {
+        return volumes;
+    }
+
+    @Override
+    public Leases leases() {
+        return leases;
+    }
+
+    @Override
+    public Sessions sessions() {
+        return sessions;
+    }
+
+    @Override
+    public long timeMs() {
+        return timeMs;
+    }
+
+    @Override
+    public long leaseMs() {
+        return leaseMs;
+    }
+
+    @Override
+    public List<ExtentRef> referenced() {
+        return referenced;
+    }
+
+    @Override
+    public List<ExtentRef> released() {
+        return released;
+    }
+
+    @Override
+    public List<ExtentCopy> copies() {
+        return copies;
+    }
+
+    @Override
+    public List<Long> droppedVolumes() {
+        return droppedVolumes;
+    }
+
+    @Override
+    public Set<Long> changedVolumes() {
+        return changedVolumes;
+    }
+
+    @Override
+    public Set<FileTree.NameChange> changedNames() {
+        return changedNames;
+    }
+
+    @Override
+    public long version() {
+        return version;
+    }
+
+    @Override
+    public boolean hidden() {
+        return hidden;
+    }
+
+    @Override
+    public boolean keepsOriginals() {
+        return keepsOriginals;
+    }
+
+    @Override
+    public long deferredTimeMs() {
+        return deferredTimeMs;
+    }
+
+    @Override
+    public List<String> mountedKeys() {
+        return mountedKeys;
+    }
+
+    boolean hasNewRedundancy() {
+        return hasNewRedundancy;
+    }
+
+    boolean hasNewPeakTime() {
+        return hasNewPeakTime;
+    }
+
+    @Override
+    public ChangeFeedWriter changeFeed() {
+        return changeFeed;
+    }
+
+    @Override
+    public ExtentPages pages() {
+        return pages;
+    }
+
+    @Override
+    public ExtentOutbox outbox() {
+        return outbox;
+    }
+
+    @Override
+    public HistoryWindow historyWindow() {
+        return historyWindow;
+    }
+
+    @Override
+    public CloneOperations clones() {
+        return clones;
+    }
+
+    @Override
+    public Emigration emigration() {
+        return emigration;
+    }
+
+    @Override
+    public FileTree tree() {
+        return tree;
+    }
+
+    @Override
+    public HardLinks links() {
+        return links;
+    }
+
+    @Override
+    public TreeBuild treeBuild() {
+        return treeBuild;
+    }
+
+    @Override
+    public RangeLocks locks() {
+        return locks;
+    }
+
+    @Override
+    public Exclusions exclusions() {
+        return exclusions;
+    }
+
+    @Override
+    public DormantSessions dormant() {
+        return dormant;
     }
 }

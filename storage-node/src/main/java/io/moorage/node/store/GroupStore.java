@@ -8,15 +8,31 @@ import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.Transaction;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
+import io.moorage.node.store.command.Versions.Position;
+import io.moorage.node.store.entries.DefaultEncryption;
+import io.moorage.node.store.extents.ExtentPages;
+import io.moorage.node.store.extents.HeldExtents.ExtentCopy;
+import io.moorage.node.store.extents.LostContent;
+import io.moorage.node.store.extents.StoredRedundancy;
+import io.moorage.node.store.history.LargeRestore;
+import io.moorage.node.store.leases.Leases;
+import io.moorage.node.store.mounts.MountOperations;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
+import io.moorage.node.store.requests.EntryResults;
+import io.moorage.node.store.requests.KeptResults;
+import io.moorage.node.store.requests.Sessions;
+import io.moorage.node.store.state.GroupTime;
+import io.moorage.node.store.state.Volumes;
+import io.moorage.node.store.trees.FileTree.NameChange;
+import io.moorage.node.store.volumes.Emigration;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.format.CommandTraits;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.ErrorCode;
-import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.Failure;
 import io.moorage.protocol.v1.Redundancy;
 import io.moorage.protocol.v1.Result;
@@ -80,46 +96,6 @@ public final class GroupStore implements AutoCloseable {
     private volatile boolean hasPeakTime;
 
     /**
-     * The log entry applied last, and what depends on it.
-     *
-     * @param timeMs group time: the greatest timestamp of any log entry so far, in ms since the epoch. Only {@link GroupTime} sets it back
-     * @param leaseMs lease time: the sum of the times that leaders measured with monotonic clocks. Leases and pins end by it, so
-     *     that a wall clock that jumps cannot end them early
-     * @param hash the state hash, equal on all replicas at the same index
-     * @param indexOffset added to log indexes to make {@link Versions}. 0 unless a volume has migrated here, whose versions must
-     *     keep growing
-     */
-    public record Position(long term, long index, long timeMs, long leaseMs, long hash, long indexOffset) {
-        /** Returns the greatest version that the state at this position can contain. */
-        public long version() {
-            return Versions.lastOf(index + indexOffset);
-        }
-
-        static Position parse(byte[] value) {
-            if (value == null) {
-                return new Position(0, -1, 0, 0, 0, 0);
-            }
-            ByteBuffer buffer = ByteBuffer.wrap(value);
-            long term = buffer.getLong();
-            long index = buffer.getLong();
-            long timeMs = buffer.getLong();
-            long hash = buffer.getLong();
-            long leaseMs = buffer.getLong();
-            return new Position(term, index, timeMs, leaseMs, hash, buffer.hasRemaining() ? buffer.getLong() : 0);
-        }
-
-        byte[] toBytes() {
-            ByteBuffer buffer = ByteBuffer.allocate(indexOffset == 0 ? 40 : 48)
-                    .putLong(term)
-                    .putLong(index)
-                    .putLong(timeMs)
-                    .putLong(hash)
-                    .putLong(leaseMs);
-            return (indexOffset == 0 ? buffer : buffer.putLong(indexOffset)).array();
-        }
-    }
-
-    /**
      * What applying one log entry did.
      *
      * @param results one for each command, in order
@@ -140,31 +116,6 @@ public final class GroupStore implements AutoCloseable {
             Set<Long> changedVolumes,
             Set<NameChange> changedNames,
             String divergence) {}
-
-    /**
-     * A change of the names in one directory.
-     *
-     * @param command the place of its command in the log entry
-     * @param isRemoval whether a name has lost its file; otherwise one was added
-     */
-    public record NameChange(int command, long volumeId, long directoryId, boolean isRemoval) {}
-
-    /**
-     * A reference from the state to an extent in extent files.
-     *
-     * @param volumeId id of the volume; for extents of other groups' volumes the owner id
-     * @param storedLength bytes of the whole extent
-     * @param crc32c of the whole extent
-     */
-    public record ExtentRef(long volumeId, long idHigh, long idLow, int storedLength, int crc32c) {}
-
-    /**
-     * An extent that this group shall have, and another group has.
-     *
-     * @param source owner_id and id of the extent in the other group
-     * @param addresses of the storage nodes that have it
-     */
-    public record ExtentCopy(ExtentRef extent, ByteString group, Extent source, List<String> addresses) {}
 
     /** The store has a format that this build does not support. It was not changed. */
     public static final class IncompatibleFormatException extends RuntimeException {
@@ -226,7 +177,7 @@ public final class GroupStore implements AutoCloseable {
         format = ByteBuffer.wrap(store.get(Family.META, Keys.FORMAT)).getInt();
         redundancy = StoredRedundancy.read(store);
         hasPeakTime = GroupTime.peakMs(store) != 0;
-        volumes = Volumes.load(store);
+        volumes = Emigration.loadVolumes(store);
         sessions = Sessions.load(store);
         leases = Leases.load(store, volumes);
         nextLeaseEndMs = leases.first() == null ? NO_LEASES : leases.first().expiresAtMs();
@@ -307,28 +258,28 @@ public final class GroupStore implements AutoCloseable {
                     throw e;
                 }
             }
-            context.changeFeed.finishLogEntry();
-            context.outbox.finishLogEntry();
-            context.emigration.writeJournals();
+            context.changeFeed().finishLogEntry();
+            context.outbox().finishLogEntry();
+            context.emigration().writeJournals();
             volumes.writeDirty(transaction);
-            volumes.unloadSealed(leases);
+            volumes.unloadSealed(leases::unload);
             commit(context.position(), transaction, results.all());
             nextLeaseEndMs = leases.first() == null ? NO_LEASES : leases.first().expiresAtMs();
             format = context.format();
-            if (context.hasNewRedundancy) {
+            if (context.hasNewRedundancy()) {
                 redundancy = StoredRedundancy.read(store);
             }
-            if (context.hasNewPeakTime) {
+            if (context.hasNewPeakTime()) {
                 hasPeakTime = GroupTime.peakMs(store) != 0;
             }
             return new ApplyOutcome(
                     results.all(),
-                    context.referenced,
-                    context.released,
-                    context.copies,
-                    context.droppedVolumes,
-                    context.changedVolumes,
-                    context.changedNames,
+                    context.referenced(),
+                    context.released(),
+                    context.copies(),
+                    context.droppedVolumes(),
+                    context.changedVolumes(),
+                    context.changedNames(),
                     divergence);
         } catch (RuntimeException e) {
             // Volumes, sessions and leases in memory may have half of the changes; the store has none.
@@ -448,13 +399,13 @@ public final class GroupStore implements AutoCloseable {
     }
 
     private Result applyOnce(ApplyContext context, Command command) {
-        long changesBefore = context.transaction.changes();
-        KeptResults firstResults = new KeptResults(context, command);
+        long changesBefore = context.transaction().changes();
+        KeptResults firstResults = new KeptResults(context, sessions, command);
         try {
             if (!command.hasRequest()) {
-                return context.apply(command).setVersion(context.version).build();
+                return context.apply(command).setVersion(context.version()).build();
             }
-            Result replayed = sessions.replay(context.transaction, command.getRequest());
+            Result replayed = sessions.replay(context.transaction(), command.getRequest());
             replayed = replayed == null ? firstResults.replay() : replayed;
             if (replayed != null) {
                 return replayed;
@@ -464,7 +415,7 @@ public final class GroupStore implements AutoCloseable {
         }
         Result result;
         try {
-            result = context.apply(command).setVersion(context.version).build();
+            result = context.apply(command).setVersion(context.version()).build();
         } catch (Refusal refusal) {
             result = refused(context, changesBefore, refusal);
         }
@@ -477,9 +428,9 @@ public final class GroupStore implements AutoCloseable {
             Result kept = context.format() < StoreFormat.MIGRATION
                     ? result
                     : result.toBuilder().setVolumeId(command.getVolumeId()).build();
-            sessions.remember(context.transaction, command.getRequest(), kept, context.version, context.format());
+            sessions.remember(context.transaction(), command.getRequest(), kept, context.version(), context.format());
             if (context.format() >= StoreFormat.LARGE_SESSIONS) {
-                sessions.limitLargeSessions(context.transaction, command.getRequest());
+                sessions.limitLargeSessions(context.transaction(), command.getRequest());
             }
         }
         return result;
@@ -490,11 +441,11 @@ public final class GroupStore implements AutoCloseable {
                 ? refusal.failure()
                 : refusal.failure().toBuilder().clearRefusal().build();
         Invariant.check(
-                context.transaction.changes() == changesBefore,
+                context.transaction().changes() == changesBefore,
                 "a command was refused (%s) after it had changed something",
                 failure.getMessage());
         return Result.newBuilder()
-                .setVersion(context.version)
+                .setVersion(context.version())
                 .setFailure(failure)
                 .build();
     }

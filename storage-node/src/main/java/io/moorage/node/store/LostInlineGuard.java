@@ -1,6 +1,7 @@
 package io.moorage.node.store;
 
 import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.extents.LostContent;
 import io.moorage.protocol.tree.MountShare;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Copy;

@@ -8,12 +8,36 @@ import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.kv.ObservedView;
-import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.command.Versions;
+import io.moorage.node.store.entries.ChangesPage;
+import io.moorage.node.store.extents.BorrowedExtents;
+import io.moorage.node.store.extents.ExtentOutbox;
+import io.moorage.node.store.extents.ExtentReferences;
+import io.moorage.node.store.extents.HeldExtents;
+import io.moorage.node.store.extents.LostContent;
+import io.moorage.node.store.history.EntryOverlay;
+import io.moorage.node.store.history.HistoryReader;
+import io.moorage.node.store.history.LargeRestore;
+import io.moorage.node.store.leases.Leases;
+import io.moorage.node.store.mounts.MountReads;
 import io.moorage.node.store.record.ExtentRecord;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
+import io.moorage.node.store.scans.KeptEntries;
+import io.moorage.node.store.scans.ReferenceCheck;
+import io.moorage.node.store.scans.TierPlan;
+import io.moorage.node.store.state.EntryCursor;
+import io.moorage.node.store.state.EntryCursor.EntryPage;
+import io.moorage.node.store.state.RetainedStates;
+import io.moorage.node.store.state.VolumeState;
+import io.moorage.node.store.state.Volumes;
+import io.moorage.node.store.versions.VersionReader;
+import io.moorage.node.store.volumes.Emigration;
+import io.moorage.node.store.volumes.VolumeExport;
+import io.moorage.node.store.volumes.VolumeImport;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.Lenders;
@@ -57,24 +81,15 @@ import java.util.function.Predicate;
  */
 public final class StoreView implements AutoCloseable {
     private final KeyValueStore.View view;
-    private final GroupStore.Position position;
+    private final Versions.Position position;
     /** The volume that was read last, or null. One request needs it several times. */
     private Volume recent;
 
-    private final Set<GroupStore.ExtentRef> unreadable = new HashSet<>();
+    private final Set<ExtentRef> unreadable = new HashSet<>();
 
-    /**
-     * A page of a listing of keys.
-     *
-     * @param entries with keys, without extents
-     * @param truncated whether more keys follow
-     * @param next {@code startAfter} of the next page, if truncated
-     */
-    public record EntryPage(List<Entry> entries, List<String> commonPrefixes, boolean truncated, String next) {}
-
-    StoreView(KeyValueStore.View view) {
+    public StoreView(KeyValueStore.View view) {
         this.view = view;
-        this.position = GroupStore.Position.parse(view.get(Family.META, Keys.APPLIED));
+        this.position = Versions.Position.parse(view.get(Family.META, Keys.APPLIED));
     }
 
     /** Returns the greatest version that this state can contain. */
@@ -193,7 +208,7 @@ public final class StoreView implements AutoCloseable {
             long volume, String prefix, String delimiter, String startAfter, int limit, long asOf, boolean hidden) {
         KeyRules.prefix("prefix", prefix, hidden);
         KeyRules.prefix("start_after", startAfter, hidden);
-        checkListing(delimiter, limit);
+        EntryCursor.checkListing(delimiter, limit);
         requireVolume(volume);
         try (EntryCursor entries = entries(volume, asOf)) {
             return entries.page(volume, prefix, delimiter, startAfter, limit);
@@ -297,7 +312,7 @@ public final class StoreView implements AutoCloseable {
             long volume, String prefix, String delimiter, String keyMarker, long versionMarker, int limit) {
         byte[] prefixKey = KeyRules.prefix("prefix", prefix);
         KeyRules.prefix("key_marker", keyMarker);
-        checkListing(delimiter, limit);
+        EntryCursor.checkListing(delimiter, limit);
         if (versionMarker < 0 || versionMarker > 0 && keyMarker.isEmpty()) {
             throw Refusal.invalid("version_marker is " + versionMarker + "; it is a version of key_marker, or 0");
         }
@@ -311,16 +326,6 @@ public final class StoreView implements AutoCloseable {
                 .setNextKeyMarker(page.nextKey())
                 .setNextVersionMarker(page.nextVersion())
                 .setAppliedVersion(version());
-    }
-
-    static void checkListing(String delimiter, int limit) {
-        if (delimiter.length() > StoreLimits.MAX_KEY_BYTES) {
-            throw Refusal.invalid("delimiter has " + delimiter.length() + " characters; at most "
-                    + StoreLimits.MAX_KEY_BYTES + " are allowed");
-        }
-        if (limit < 1 || limit > 1000) {
-            throw Refusal.invalid("limit is " + limit + "; it must be 1 to 1000");
-        }
     }
 
     /** Whether the bytes of an inline extent are damaged or lost. */
@@ -394,7 +399,7 @@ public final class StoreView implements AutoCloseable {
         long asOf = request.getConcern().getAsOfVersion();
         try (EntryCursor entries = entries(volume.getId(), asOf);
                 EntryCursor probe = entries(volume.getId(), asOf)) {
-            return new MountReads(this, reader(volume.getId()), volume, request, entries, probe)
+            return new MountReads(extent -> inline(volume.getId(), extent), reader(volume.getId()), volume, request, entries, probe)
                     .answer()
                     .setAppliedVersion(version())
                     .build();
@@ -523,7 +528,7 @@ public final class StoreView implements AutoCloseable {
         // An audit would take an empty or outdated page for the truth, and free extents that the other group refers to.
         Emigration.checkServed(view, volume, volume(volume));
         ListExtentsResponse.Builder page = ListExtentsResponse.newBuilder().setAppliedVersion(version());
-        page.setHasLostRecords(LostAndFound.hasNotes(view, volume));
+        page.setHasLostRecords(LostContent.hasNotes(view, volume));
         long prefix = borrowed ? Keys.borrower(volume) : volume;
         byte[] from = after == null
                 ? Keys.from(prefix)
@@ -607,7 +612,7 @@ public final class StoreView implements AutoCloseable {
     }
 
     /** Returns the first inline extents of each volume whose bytes a check of this view could not read from the disk. */
-    public Set<GroupStore.ExtentRef> unreadableInline() {
+    public Set<ExtentRef> unreadableInline() {
         return Set.copyOf(unreadable);
     }
 

@@ -1,7 +1,8 @@
 package io.moorage.node.store;
 
 import com.google.protobuf.ByteString;
-import io.moorage.node.store.StoreView.EntryPage;
+import io.moorage.node.store.state.EntryCursor;
+import io.moorage.node.store.state.EntryCursor.EntryPage;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.moorage.node.extent.ExtentKey;
-import io.moorage.node.store.GroupStore.ExtentCopy;
-import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.node.store.extents.HeldExtents.ExtentCopy;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.protocol.v1.Extent;
 import java.time.Duration;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.moorage.node.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.node.store.GroupStore.ApplyOutcome;
-import io.moorage.node.store.GroupStore.NameChange;
+import io.moorage.node.store.trees.FileTree.NameChange;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Consistency;

@@ -3,6 +3,7 @@ package io.moorage.node.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.node.kv.MemoryKeyValueStore;
+import io.moorage.node.store.entries.ChangesPage;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeKind;
 import io.moorage.protocol.v1.Command;

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
+import io.moorage.node.store.command.Versions;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;
@@ -311,7 +312,7 @@ final class CloneSimulation {
     }
 
     private void crash() {
-        GroupStore.Position before = store.position();
+        Versions.Position before = store.position();
         records = records.crash();
         store = new GroupStore(records);
         for (int i = 0; i < log.size(); i++) {

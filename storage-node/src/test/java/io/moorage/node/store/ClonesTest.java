@@ -12,6 +12,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.moorage.node.encryption.SealedStore;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
+import io.moorage.node.store.entries.ChangesPage;
+import io.moorage.node.store.history.EntryOverlay;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.StoreLimits;

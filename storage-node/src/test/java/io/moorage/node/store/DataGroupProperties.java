@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
-import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Command;

@@ -75,7 +75,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * A volume keeps its records in {@link Keys#rangesOf}, which a migration copies, and its deletion leaves none of them. A feature that
  * adds a range or a kind of key fails here until {@link #useEveryFeature} uses it.
  *
- * <p>The commands have no request ids, because {@link Sessions} belong to clients and outlive volumes.
+ * <p>The commands have no request ids, because {@code Sessions} belong to clients and outlive volumes.
  */
 class DeletedVolumeRecordsTest {
     private static final ByteString DATA_GROUP = GroupId.bytes(new UUID(0x4000, 1));

@@ -7,6 +7,7 @@ import com.google.common.collect.PeekingIterator;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
+import io.moorage.node.store.state.EntryCursor;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;
@@ -84,7 +85,7 @@ class EarlierStatesBench {
         long keys = 0;
         String after = "";
         do {
-            StoreView.EntryPage page = view.list(ID, "", "", after, 1000, snapshot, false);
+            EntryCursor.EntryPage page = view.list(ID, "", "", after, 1000, snapshot, false);
             keys += page.entries().size();
             after = page.next();
         } while (!after.isEmpty());
@@ -109,7 +110,7 @@ class EarlierStatesBench {
     }
 
     private static PeekingIterator<Entry> entries(StoreView view, long version) {
-        Iterator<StoreView.EntryPage> pages = Stream.iterate(
+        Iterator<EntryCursor.EntryPage> pages = Stream.iterate(
                         view.list(ID, "", "", "", 1000, version, false),
                         Objects::nonNull,
                         page -> page.truncated() ? view.list(ID, "", "", page.next(), 1000, version, false) : null)

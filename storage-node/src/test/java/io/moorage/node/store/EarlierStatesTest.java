@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
+import io.moorage.node.store.entries.ChangesPage;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.ChangeRetention;

@@ -8,6 +8,8 @@ import static io.moorage.node.store.ExclusiveSession.step;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.moorage.node.store.leases.DormantSessions;
+import io.moorage.node.store.trees.FileFields;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.MemoryKeyValueStore;
+import io.moorage.node.store.extents.ExtentPages;
+import io.moorage.node.store.trees.FileIndex;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.tree.TreePaths;

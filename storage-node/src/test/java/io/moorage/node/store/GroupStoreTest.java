@@ -8,10 +8,11 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
-import io.moorage.node.store.GroupStore.ExtentRef;
-import io.moorage.node.store.StoreView.EntryPage;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.command.Versions;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.node.store.record.Keys;
+import io.moorage.node.store.state.EntryCursor.EntryPage;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;
@@ -104,7 +105,7 @@ class GroupStoreTest {
 
     @Test
     void replicaStopsBeforeAFormatThatItsBuildDoesNotSupport() {
-        GroupStore.Position before = store.position();
+        Versions.Position before = store.position();
         assertThatThrownBy(() -> apply(raiseFormat(StoreFormat.NEWEST + 1)))
                 .isInstanceOf(GroupStore.IncompatibleFormatException.class)
                 .hasMessageContaining("the release that raised it");
@@ -262,7 +263,7 @@ class GroupStoreTest {
     @Test
     void replicaWithAnotherHashThanTheLeaderDiverged() {
         apply(put(volume, "a", "x"));
-        GroupStore.Position here = store.position();
+        Versions.Position here = store.position();
         assertThat(store.apply(1, index++, batch(verify(here.index(), here.hash())))
                         .divergence())
                 .isNull();

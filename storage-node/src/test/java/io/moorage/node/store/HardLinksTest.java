@@ -7,6 +7,7 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.store.record.Keys;
+import io.moorage.node.store.trees.FileIndex;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.tree.TreePaths;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.record.Keys;
+import io.moorage.node.store.requests.KeptResults;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;

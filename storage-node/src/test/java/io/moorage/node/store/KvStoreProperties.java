@@ -12,6 +12,7 @@ import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.entries.ChangesPage;
 import io.moorage.protocol.DataKey;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Append;

@@ -8,6 +8,7 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueStore.Mutation;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.extents.LostContent;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tree.TreePaths;

@@ -7,6 +7,8 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.record.Keys;
+import io.moorage.node.store.volumes.VolumeExport;
+import io.moorage.node.store.volumes.VolumeImport;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** A running {@link LargeRestore} in a {@link FileModel}: writes are refused, and the last step changes all entries at once. */
+/** A running {@code LargeRestore} in a {@link FileModel}: writes are refused, and the last step changes all entries at once. */
 final class ModelledRestore {
 
     private final FileModel model;

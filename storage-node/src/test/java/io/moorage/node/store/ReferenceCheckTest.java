@@ -8,6 +8,7 @@ import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.store.record.ExtentRecord;
 import io.moorage.node.store.record.Keys;
+import io.moorage.node.store.scans.ReferenceCheck;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.Content;

@@ -23,6 +23,10 @@ import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.replica.StateSalvage;
 import io.moorage.node.replica.TestReplicaResources;
 import io.moorage.node.rpc.PeerClient;
+import io.moorage.node.store.extents.ExtentPages;
+import io.moorage.node.store.extents.LostContent;
+import io.moorage.node.store.history.LargeRestore;
+import io.moorage.node.store.record.EntryRecords;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.DataKey;
@@ -327,12 +331,12 @@ class SalvageProperties {
         /** Reads the records, because the listing of a half restored volume shows its former state. */
         private List<Entry> notes(long volume) {
             List<Entry> notes = new ArrayList<>();
-            byte[] first = Keys.entry(volume, Keys.utf8(LostAndFound.PREFIX));
+            byte[] first = Keys.entry(volume, Keys.utf8(LostContent.NOTE_PREFIX));
             records.forEach(
                     Family.HEAD,
                     first,
                     Keys.after(first),
-                    (key, value) -> notes.add(ApplyContext.parseEntry(value).toBuilder()
+                    (key, value) -> notes.add(EntryRecords.parse(value).toBuilder()
                             .setKey(Keys.keyOfEntry(key))
                             .build()));
             return notes;
@@ -493,7 +497,7 @@ class SalvageProperties {
             TreeStore.entries(after, volume, asOf).forEach((key, entry) -> {
                 Entry former = expected.remove(key);
                 if (isUnreadable(after, volume, entry)) {
-                    unreadable += key.startsWith(LostAndFound.PREFIX) ? 0 : 1;
+                    unreadable += key.startsWith(LostContent.NOTE_PREFIX) ? 0 : 1;
                     assertThatThrownBy(() -> model.content(after, volume, entry))
                             .isInstanceOf(LostContent.class);
                 } else if (entry.getKind() == EntryKind.ENTRY_KIND_FILE) {
@@ -512,7 +516,7 @@ class SalvageProperties {
         }
 
         private static boolean names(Entry note, String key) {
-            if (!note.getKey().startsWith(LostAndFound.PREFIX) || !note.getKey().contains(" to ")) {
+            if (!note.getKey().startsWith(LostContent.NOTE_PREFIX) || !note.getKey().contains(" to ")) {
                 return false;
             }
             String to = PercentCoding.decode(note.getMetadata(1).getValue());
@@ -564,7 +568,7 @@ class SalvageProperties {
 
         private static void assertOnlyRootSeesLostNames(Map<String, Entry> entries) {
             for (String key : entries.keySet()) {
-                if (key.startsWith(LostAndFound.PREFIX) && (key.contains("%2F") || key.contains("a file named"))) {
+                if (key.startsWith(LostContent.NOTE_PREFIX) && (key.contains("%2F") || key.contains("a file named"))) {
                     assertThat(entries.get(TreePaths.parent(key)))
                             .as(key)
                             .extracting(Entry::getPosix)

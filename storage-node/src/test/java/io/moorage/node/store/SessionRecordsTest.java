@@ -6,6 +6,7 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.record.Keys;
+import io.moorage.node.store.requests.EntryResults;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;

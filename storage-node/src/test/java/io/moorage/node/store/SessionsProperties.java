@@ -7,6 +7,8 @@ import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.kv.Transaction;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.requests.Sessions;
+import io.moorage.node.store.requests.WholeResults;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.ErrorCode;

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.MemoryKeyValueStore;
+import io.moorage.node.store.extents.ExtentPages;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Command;

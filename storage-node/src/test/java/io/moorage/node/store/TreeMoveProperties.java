@@ -6,7 +6,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
-import io.moorage.node.store.GroupStore.ExtentRef;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.node.store.record.Keys;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -310,7 +310,8 @@ class TreeMoveProperties {
     }
 
     private VersioningState versioning(String directory) {
-        return VolumeState.DirectoryVersioning.parse(memory.get(Family.META, Keys.versioning(OLD, directory)));
+        byte[] record = memory.get(Family.META, Keys.versioning(OLD, directory));
+        return record == null ? VersioningState.VERSIONING_STATE_UNVERSIONED : VersioningState.forNumber(record[0]);
     }
 
     private Volume volume(long id) {

@@ -6,6 +6,7 @@ import com.google.common.reflect.Reflection;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.MemoryKeyValueStore;
+import io.moorage.node.store.extents.ExtentPages;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;

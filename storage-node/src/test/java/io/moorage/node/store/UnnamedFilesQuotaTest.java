@@ -2,6 +2,7 @@ package io.moorage.node.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.node.store.extents.ExtentPages;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.v1.MountRequest;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.moorage.node.store.GroupStore.ApplyOutcome;
-import io.moorage.node.store.GroupStore.ExtentRef;
 import io.moorage.node.store.command.Refusal;
+import io.moorage.node.store.record.ExtentRef;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;

@@ -4,6 +4,7 @@ import static io.moorage.node.store.ExclusiveSession.parse;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.node.kv.MemoryKeyValueStore;
+import io.moorage.node.store.extents.ExtentPages;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;

@@ -17,7 +17,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.it.RestClient;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
-import io.moorage.node.store.LostAndFound;
+import io.moorage.node.store.extents.LostContent;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.tasks.TaskRunner;
 import io.moorage.protocol.v1.ErrorCode;
@@ -142,7 +142,7 @@ class SuspensionsAcrossServersTest {
         SignIns before = new SignIns(users, List::of, first);
         List<SignIn> earlier = List.of(before.begin(identity).signIn(), before.endingWithRecords(ofKey));
 
-        String note = "/storage/volumes/salvaged-system/files/" + PercentCoding.encode(LostAndFound.PREFIX + "7.1");
+        String note = "/storage/volumes/salvaged-system/files/" + PercentCoding.encode(LostContent.NOTE_PREFIX + "7.1");
         RestClient.assertStatus(new RestClient(S3Fixture.api().toString()).send("PUT", note, "x"), 201);
 
         SignIns after = new SignIns(users, List::of, second);

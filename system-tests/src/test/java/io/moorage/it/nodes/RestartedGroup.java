@@ -18,6 +18,7 @@ import io.moorage.client.volume.VolumeStore;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.node.store.GroupStore;
+import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
@@ -231,7 +232,7 @@ final class RestartedGroup {
         for (int node : nodes) {
             try (GroupStore store = new GroupStore(
                     RocksKeyValueStore.open(cluster.directory(node, group).resolve("state"), rocks))) {
-                GroupStore.Position position = store.position();
+                Versions.Position position = store.position();
                 hashesByTime.putIfAbsent(position.timeMs(), position.hash());
                 assertThat(hashesByTime).as("%s", cell).containsEntry(position.timeMs(), position.hash());
             }

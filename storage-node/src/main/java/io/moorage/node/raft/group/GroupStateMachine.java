@@ -8,8 +8,8 @@ import io.moorage.node.raft.log.TermFile;
 import io.moorage.node.raft.ratis.UpdaterSignal;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.rpc.CallException;
-import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
+import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.errors.Reasons;
 import io.moorage.protocol.v1.CommandBatch;
 import java.io.IOException;
@@ -153,7 +153,7 @@ final class GroupStateMachine extends BaseStateMachine {
     }
 
     private void adoptPosition() {
-        GroupStore.Position position = replica.store().position();
+        Versions.Position position = replica.store().position();
         snapshot = TermIndex.valueOf(position.term(), position.index());
         flusher.reset(snapshot);
         setLastAppliedTermIndex(snapshot);

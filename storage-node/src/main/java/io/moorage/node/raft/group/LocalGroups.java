@@ -10,7 +10,7 @@ import io.moorage.node.replica.Replica;
 import io.moorage.node.replica.ReplicaData;
 import io.moorage.node.replica.ReplicaResources;
 import io.moorage.node.rpc.CallException;
-import io.moorage.node.store.GroupStore;
+import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.errors.Reasons;
 import io.moorage.protocol.format.StoreFormat;
@@ -256,7 +256,7 @@ public final class LocalGroups implements AutoCloseable {
     /** See {@link ReplayGoal#isReached}. The replica's log must be open. @throws CallException GROUP_NOT_FOUND */
     public boolean hasReplayed(UUID group) {
         GroupStateMachine machine = machine(group);
-        GroupStore.Position applied = machine.replica().store().position();
+        Versions.Position applied = machine.replica().store().position();
         return machine.replayGoal()
                 .isReached(
                         TermIndex.valueOf(applied.term(), applied.index()),

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.replica.Replica;
-import io.moorage.node.store.GroupStore;
+import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.ExtentOwner;
@@ -190,7 +190,7 @@ public record ReplicaStatus(boolean isLeader, String leader, List<Member> member
     /** The last entry of the log, or the applied position if the log begins after it. */
     private static TermIndex lastEntry(RaftServer.Division division, Replica replica) {
         TermIndex last = division.getRaftLog().getLastEntryTermIndex();
-        GroupStore.Position applied = replica.store().position();
+        Versions.Position applied = replica.store().position();
         return last != null && last.getIndex() >= applied.index()
                 ? last
                 : TermIndex.valueOf(applied.term(), Math.max(0, applied.index()));

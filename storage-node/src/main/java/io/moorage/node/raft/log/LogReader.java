@@ -2,7 +2,6 @@ package io.moorage.node.raft.log;
 
 import io.moorage.node.encryption.LogCipher;
 import io.moorage.node.rpc.CallException;
-import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.errors.Reasons;
@@ -32,7 +31,7 @@ public final class LogReader {
      * @throws Refusal INVALID_ARGUMENT, or COMPACTED with the oldest version in the log
      */
     public static ReadLogResponse read(
-            RaftLog log, LogCipher cipher, GroupStore.Position position, ReadLogRequest request) {
+            RaftLog log, LogCipher cipher, Versions.Position position, ReadLogRequest request) {
         if (request.getLimit() < 1 || request.getLimit() > MAX_LIMIT) {
             throw Refusal.invalid("limit is " + request.getLimit() + "; it must be 1 to " + MAX_LIMIT);
         }

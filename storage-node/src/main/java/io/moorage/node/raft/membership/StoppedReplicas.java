@@ -13,7 +13,7 @@ import io.moorage.node.raft.log.OpenedDirectories;
 import io.moorage.node.raft.ratis.RatisClient;
 import io.moorage.node.replica.Replica;
 import io.moorage.node.rpc.CallException;
-import io.moorage.node.store.GroupStore;
+import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.errors.Overload;
 import io.moorage.protocol.errors.Reasons;
 import io.moorage.protocol.tasks.ExponentialBackoff;
@@ -311,7 +311,7 @@ public final class StoppedReplicas {
     private void noteState(UUID group) {
         try {
             Replica replica = groups.replica(group);
-            GroupStore.Position applied = replica.store().position();
+            Versions.Position applied = replica.store().position();
             inspection.closedLogs().noteState(group, applied.term(), applied.index(), true, replica.stateDamage());
         } catch (CallException e) {
             LOG.debug("group {}: its state is not open", group);
