@@ -1,7 +1,7 @@
 package io.moorage.backup.repository;
 
-import com.google.common.cache.Cache;
-import com.google.common.cache.CacheBuilder;
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.hash.Hashing;
 import io.moorage.objectstore.Target;
 import java.nio.charset.StandardCharsets;
@@ -15,7 +15,7 @@ import org.jspecify.annotations.NullMarked;
 final class KnownSources {
     /** Hashes of the sources by hashes of the files' addresses. A full cache takes about 10 MB. */
     private static final Cache<Long, Long> SOURCES =
-            CacheBuilder.newBuilder().maximumSize(100_000).build();
+            Caffeine.newBuilder().executor(Runnable::run).maximumSize(100_000).build();
 
     private KnownSources() {}
 

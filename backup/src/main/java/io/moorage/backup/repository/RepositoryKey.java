@@ -3,8 +3,8 @@ package io.moorage.backup.repository;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.google.common.cache.Cache;
-import com.google.common.cache.CacheBuilder;
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.primitives.Bytes;
 import com.google.protobuf.ByteString;
 import io.moorage.protocol.BulkCrypto;
@@ -49,8 +49,8 @@ final class RepositoryKey {
      * Keys that were just derived, by the digest of all that they depend on. A restore opens its repository twice in a row, and a schedule
      * once for each volume. Each derivation takes 32 MiB and a fifth of a second.
      */
-    private static final Cache<ByteString, RepositoryKey> DERIVED = CacheBuilder.newBuilder()
-            .concurrencyLevel(1)
+    private static final Cache<ByteString, RepositoryKey> DERIVED = Caffeine.newBuilder()
+            .executor(Runnable::run)
             .expireAfterWrite(Duration.ofSeconds(10))
             .maximumSize(16)
             .build();

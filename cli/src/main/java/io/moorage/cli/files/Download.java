@@ -1,7 +1,7 @@
 package io.moorage.cli.files;
 
-import com.google.common.cache.Cache;
-import com.google.common.cache.CacheBuilder;
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.collect.Maps;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
@@ -47,7 +47,7 @@ public final class Download {
     private final Progress progress;
     private final boolean verify;
     private final Cache<Path, Set<PosixFilePermission>> defaultPermissions =
-            CacheBuilder.newBuilder().maximumSize(1000).build();
+            Caffeine.newBuilder().executor(Runnable::run).maximumSize(1000).build();
 
     /** @param verify whether to compare the content with the SHA-256 that the server has */
     public Download(MoorageApi api, Progress progress, boolean verify) {

@@ -1,7 +1,7 @@
 package io.moorage.client.rpc;
 
-import com.google.common.cache.Cache;
-import com.google.common.cache.CacheBuilder;
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -40,10 +40,14 @@ public final class NodeChannels implements AutoCloseable {
     private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final Map<String, BulkChannel> bulk = new ConcurrentHashMap<>();
     private final Map<String, BulkChannel> conversations = new ConcurrentHashMap<>();
-    private final Cache<String, Boolean> stalledAddresses =
-            CacheBuilder.newBuilder().expireAfterWrite(15, TimeUnit.SECONDS).build();
-    private final Cache<Set<String>, Boolean> awaitedInVain =
-            CacheBuilder.newBuilder().expireAfterWrite(30, TimeUnit.SECONDS).build();
+    private final Cache<String, Boolean> stalledAddresses = Caffeine.newBuilder()
+            .executor(Runnable::run)
+            .expireAfterWrite(15, TimeUnit.SECONDS)
+            .build();
+    private final Cache<Set<String>, Boolean> awaitedInVain = Caffeine.newBuilder()
+            .executor(Runnable::run)
+            .expireAfterWrite(30, TimeUnit.SECONDS)
+            .build();
     private final TlsIdentity identity;
     private final ChannelCredentials credentials;
     private final ReadBudget readBudget;

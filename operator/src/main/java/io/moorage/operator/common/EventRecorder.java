@@ -1,5 +1,7 @@
 package io.moorage.operator.common;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.base.Strings;
 import io.fabric8.kubernetes.api.model.Event;
 import io.fabric8.kubernetes.api.model.EventBuilder;
@@ -18,10 +20,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,19 +40,18 @@ public final class EventRecorder {
     private final KubernetesClient client;
     private final InstantSource clock;
     private final StoppedWork stopped = new StoppedWork();
-    /** When each event was last written, for the latest {@link #MAX_REMEMBERED} events. Guarded by itself. */
-    private final Map<String, Instant> lastWritten = new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Instant> eldest) {
-            return size() > MAX_REMEMBERED;
-        }
-    };
+    /** The events that were written within {@link #MIN_INTERVAL}. */
+    private final Cache<String, Boolean> recent;
 
     public EventRecorder(KubernetesClient client, InstantSource clock) {
         this.client = client;
         this.clock = clock;
+        this.recent = Caffeine.newBuilder()
+                .executor(Runnable::run)
+                .maximumSize(MAX_REMEMBERED)
+                .expireAfterWrite(MIN_INTERVAL)
+                .ticker(() -> TimeUnit.MILLISECONDS.toNanos(clock.millis()))
+                .build();
     }
 
     /** Records normal progress. */
@@ -122,12 +122,8 @@ public final class EventRecorder {
         String text = publicText(message);
         String key = about.getMetadata().getUid() + "/" + reason + "/" + text;
         Instant now = clock.instant();
-        synchronized (lastWritten) {
-            Instant last = lastWritten.get(key);
-            if (last != null && last.plus(MIN_INTERVAL).isAfter(now)) {
-                return;
-            }
-            lastWritten.put(key, now);
+        if (recent.asMap().putIfAbsent(key, true) != null) {
+            return;
         }
         String name = DerivedNames.name(
                 about.getMetadata().getName(),

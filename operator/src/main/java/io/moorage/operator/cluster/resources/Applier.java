@@ -1,5 +1,7 @@
 package io.moorage.operator.cluster.resources;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.OwnerReference;
 import io.fabric8.kubernetes.api.model.PersistentVolumeClaim;
@@ -13,7 +15,6 @@ import io.javaoperatorsdk.operator.processing.dependent.kubernetes.SSABasedGener
 import io.moorage.operator.cluster.resources.ClusterResources.HashedObject;
 import io.moorage.operator.common.Names;
 import io.moorage.protocol.errors.Reason;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Comparison.</b> Java Operator SDK's matcher compares the fields that we own. It takes some equal values for
  * different, such as two spellings of a quantity (<a
  * href="https://github.com/operator-framework/java-operator-sdk/issues/2249">java-operator-sdk #2249</a>). {@link
- * AppliedStates} remembers what was applied at which resourceVersion, which ends such a loop after one write and saves
+ * #appliedStates} remembers what was applied at which resourceVersion, which ends such a loop after one write and saves
  * most comparisons.
  */
 public final class Applier {
@@ -66,7 +67,10 @@ public final class Applier {
         }
     }
 
-    private final AppliedStates appliedStates = new AppliedStates();
+    /** By the uids of the objects. */
+    private final Cache<String, AppliedState> appliedStates =
+            Caffeine.newBuilder().executor(Runnable::run).maximumSize(20_000).build();
+
     private final Set<Class<? extends HasMetadata>> watchedTypes;
 
     /** @param watchedTypes types whose event sources hold every object of a cluster */
@@ -116,11 +120,12 @@ public final class Applier {
             return recreate(set, context.getClient());
         }
         boolean expanded = desired instanceof StatefulSet set && expandClaims(set, context);
-        if (appliedStates.contains(actual, hashed.hash())) {
+        if (new AppliedState(actual, hashed.hash())
+                .equals(appliedStates.getIfPresent(actual.getMetadata().getUid()))) {
             return ApplyResult.of(expanded ? ApplyAction.CHANGED : ApplyAction.UNCHANGED);
         }
         if (matches(actual, desired, context)) {
-            appliedStates.put(actual, hashed.hash());
+            remember(actual, hashed.hash());
             return ApplyResult.of(expanded ? ApplyAction.CHANGED : ApplyAction.UNCHANGED);
         }
         return change(actual, hashed, context);
@@ -155,7 +160,7 @@ public final class Applier {
             StatefulSetUpdate.expandClaims(context.getClient(), claims, set);
         }
         LOG.info("Creating {}", ServerSideApply.name(desired));
-        appliedStates.put(write(desired, context), hashed.hash());
+        remember(write(desired, context), hashed.hash());
         return ApplyResult.of(ApplyAction.CREATED);
     }
 
@@ -170,7 +175,7 @@ public final class Applier {
             ServerSideApply.releaseReplicas(client, (Deployment) actual, deployment, fieldManager(context));
         }
         HasMetadata applied = write(desired, context);
-        appliedStates.put(applied, hashed.hash());
+        remember(applied, hashed.hash());
         boolean unchanged = applied.getMetadata()
                 .getResourceVersion()
                 .equals(actual.getMetadata().getResourceVersion());
@@ -301,34 +306,14 @@ public final class Applier {
         }
     }
 
-    /**
-     * For each object (by uid), the hash of the state that it had at some resourceVersion. Keeps the 20,000 most
-     * recently used. Thread-safe.
-     */
-    private static final class AppliedStates {
-        private static final int CAPACITY = 20_000;
-
-        private record AppliedState(String resourceVersion, String hash) {}
-
-        private final Map<String, AppliedState> byUid = new LinkedHashMap<>(16, 0.75f, true) {
-            private static final long serialVersionUID = 1L;
-
-            @Override
-            protected boolean removeEldestEntry(Map.Entry<String, AppliedState> eldest) {
-                return size() > CAPACITY;
-            }
-        };
-
-        /** Whether the object, at its present resourceVersion, is known to have the state. */
-        synchronized boolean contains(HasMetadata actual, String hash) {
-            return new AppliedState(actual.getMetadata().getResourceVersion(), hash)
-                    .equals(byUid.get(actual.getMetadata().getUid()));
+    /** An object had the state with this hash at this resourceVersion. */
+    private record AppliedState(String resourceVersion, String hash) {
+        AppliedState(HasMetadata object, String hash) {
+            this(object.getMetadata().getResourceVersion(), hash);
         }
+    }
 
-        synchronized void put(HasMetadata actual, String hash) {
-            byUid.put(
-                    actual.getMetadata().getUid(),
-                    new AppliedState(actual.getMetadata().getResourceVersion(), hash));
-        }
+    private void remember(HasMetadata object, String hash) {
+        appliedStates.put(object.getMetadata().getUid(), new AppliedState(object, hash));
     }
 }
