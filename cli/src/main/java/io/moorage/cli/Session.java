@@ -245,7 +245,7 @@ public final class Session {
         server = server.ownedBy(portOwner(server));
         Optional<Path> ca = file(CA_FILE);
         if (ca.isPresent()) {
-            server = server.trusting(UserText.value(UserText.readBytes(ca.get())));
+            server = server.trusting(UserText.value(UserText.readLeniently(ca.get())));
         }
         Path usual = ClusterDirectory.credentials(dataDirectory());
         // The access key of a local cluster must not be sent to other machines.

@@ -15,8 +15,8 @@ import org.jspecify.annotations.NullMarked;
  * The password of a repository as a user saved it in a file or a Secret.
  *
  * <p>A new repository gets the password that restic reads from the same file: without the byte order mark and the blanks around it. Earlier
- * releases took all bytes for UTF-8, so that the mark became part of the password. Their repositories must still open, and so each
- * reading is tried.
+ * releases took all bytes for UTF-8, so that the mark became part of the password. Others read UTF-16 without a mark. Their
+ * repositories must still open, and so each reading is tried.
  */
 @NullMarked
 public final class SavedPassword {
@@ -33,7 +33,11 @@ public final class SavedPassword {
         String first = text.contains("\n") && ByteString.copyFrom(saved).isValidUtf8()
                 ? asUtf8.replaceFirst("^" + BYTE_ORDER_MARK, "").strip()
                 : text;
-        this.readings = Stream.of(first, asUtf8, text, BYTE_ORDER_MARK + first)
+        String unmarked = asUtf8.contains("\0")
+                ? UserText.value(
+                        new String(saved, saved[0] == 0 ? StandardCharsets.UTF_16BE : StandardCharsets.UTF_16LE))
+                : first;
+        this.readings = Stream.of(first, asUtf8, text, BYTE_ORDER_MARK + first, unmarked)
                 .distinct()
                 .toList();
     }
@@ -50,7 +54,7 @@ public final class SavedPassword {
     /** Returns the value for a Secret, from which an operator gets the same readings. */
     public byte[] secretValue() {
         String first = readings.get(0);
-        return first.equals(new String(saved, StandardCharsets.UTF_8).strip())
+        return first.equals(new String(saved, StandardCharsets.UTF_8).strip()) && !first.contains("\0")
                 ? first.getBytes(StandardCharsets.UTF_8)
                 : saved.clone();
     }

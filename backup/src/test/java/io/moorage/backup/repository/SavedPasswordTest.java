@@ -29,6 +29,8 @@ class SavedPasswordTest {
         new SavedPassword(UTF_16).open(location, Access.APPEND).close();
         Repository.open(location.open(), "s3crät", Access.READ).close();
         assertOpens(location, WITH_MARK);
+        // An earlier release made the same password of UTF-16 without a mark.
+        assertOpens(location, new SavedPassword("s3crät\n".getBytes(StandardCharsets.UTF_16BE)).secretValue());
         assertThatThrownBy(() -> new SavedPassword(new byte[] {'x'}).open(location, Access.READ))
                 .hasMessageContaining("the key does not open");
     }

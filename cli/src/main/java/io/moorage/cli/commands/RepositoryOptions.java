@@ -200,8 +200,8 @@ final class RepositoryOptions {
                 values.put(
                         credential,
                         credential == Credential.CA_CERTIFICATES || credential == Credential.SERVICE_ACCOUNT_KEY
-                                ? UserText.decodeLeniently(UserText.readBytes(
-                                        session.file(credential.variable()).orElseThrow()))
+                                ? UserText.readLeniently(
+                                        session.file(credential.variable()).orElseThrow())
                                 : value.get());
             }
         }

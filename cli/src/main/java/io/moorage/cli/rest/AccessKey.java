@@ -52,7 +52,7 @@ public record AccessKey(String id, String secret) {
      * @throws Failure if the file has no whole key, or several and none of them is the default
      */
     public static AccessKey read(Path file) throws IOException {
-        String text = UserText.decodeLeniently(UserText.readBytes(file));
+        String text = UserText.readLeniently(file);
         Map<String, Map<String, String>> profiles = text.matches("(?s)[\\h\\s]*\\{.*")
                 ? readJson(file, text.replace('\u00a0', ' '))
                 : readProfiles(file, text);

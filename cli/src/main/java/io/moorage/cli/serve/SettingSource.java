@@ -4,7 +4,6 @@ import io.moorage.cli.Failure;
 import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.errors.Reasons;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -44,7 +43,7 @@ final class SettingSource {
         /** Returns the text in {@link #file}, without the blanks and line ends around it. */
         String readFile() {
             try {
-                return UserText.value(UserText.readBytes(file()));
+                return UserText.value(UserText.readLeniently(file()));
             } catch (IOException e) {
                 throw refuse("that file cannot be read: " + Reasons.of(e));
             }
@@ -96,7 +95,7 @@ final class SettingSource {
         read.add(variable);
         // The operator strips the same blanks from a key that it imports.
         return new Setting(
-                variable, UserText.value(environment.getOrDefault(variable, "").getBytes(StandardCharsets.UTF_8)));
+                variable, UserText.value(environment.getOrDefault(variable, "")));
     }
 
     /** Like {@link #find}, for a value that may also be in a file: that of OPTION-file or VARIABLE_FILE. */

@@ -72,8 +72,7 @@ public final class ClusterKeys {
             if (Files.size(file) > MAX_FILE_BYTES) {
                 throw new IllegalArgumentException(name + " is longer than " + MAX_FILE_BYTES + " bytes");
             }
-            return parse(
-                    UserText.decodeLeniently(UserText.readBytes(file)).lines().toList(), name);
+            return parse(UserText.readLeniently(file).lines().toList(), name);
         } catch (IOException e) {
             throw new IllegalArgumentException(name + " cannot be read: " + Reasons.of(e), e);
         }

@@ -13,8 +13,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Reads text as editors and shells save it: UTF-8 or UTF-16, with or without a byte order mark, with the line ends of any system. All files
- * and Secret values that users write are read here.
+ * Reads text as editors and shells save it: in UTF-8, or in UTF-16 with a byte order mark, with the line ends of any system. All files and
+ * Secret values that users write are read here.
  */
 @NullMarked
 public final class UserText {
@@ -40,6 +40,11 @@ public final class UserText {
     /** Returns the text of a file, with \n as line end. */
     public static String read(Path file) throws IOException {
         return decode(readBytes(file), file.toString());
+    }
+
+    /** As {@link #read}, but decodes as {@link #decodeLeniently} does. */
+    public static String readLeniently(Path file) throws IOException {
+        return refuseZeros(decodeLeniently(readBytes(file)), file.toString());
     }
 
     /** Returns the bytes of a file or pipe of at most 16 MiB. */
@@ -71,7 +76,7 @@ public final class UserText {
             long line = 1 + decoded.chars().filter(c -> c == '\n').count();
             throw new NotTextException(source + ", line " + line + ", is not " + charset + " text; save it as UTF-8");
         }
-        return decoded;
+        return refuseZeros(decoded, source);
     }
 
     /** Whether {@link #decode} accepts the bytes. */
@@ -98,7 +103,12 @@ public final class UserText {
 
     /** Returns a token, an access key or a PEM text without the blanks and line ends around it. */
     public static String value(byte[] bytes) {
-        return OUTER_BLANKS.matcher(decodeLeniently(bytes)).replaceAll("").strip();
+        return value(decodeLeniently(bytes));
+    }
+
+    /** As {@link #value(byte[])}, for a text that is decoded already. */
+    public static String value(String text) {
+        return OUTER_BLANKS.matcher(normalize(text)).replaceAll("").strip();
     }
 
     /** Returns the path that a user wrote where no shell expands it: ~ at its start is the home directory. */
@@ -115,20 +125,17 @@ public final class UserText {
         return BYTE_ORDER_MARKS.matcher(LINE_END.matcher(text).replaceAll("\n")).replaceAll("");
     }
 
-    /** Without a byte order mark, UTF-16 shows by the zero bytes of its first two characters, which are ASCII in all our formats. */
+    private static String refuseZeros(String text, String source) throws NotTextException {
+        if (text.contains("\0")) {
+            throw new NotTextException(
+                    source + " has zero bytes, as UTF-16 without a byte order mark has; save it as UTF-8");
+        }
+        return text;
+    }
+
+    /** The decoder of UTF-16 takes the byte order from the mark. */
     private static Charset charsetOf(byte[] bytes) {
-        if (bytes.length >= 2 && bytes[0] == (byte) 0xff && bytes[1] == (byte) 0xfe) {
-            return StandardCharsets.UTF_16LE;
-        }
-        if (bytes.length >= 2 && bytes[0] == (byte) 0xfe && bytes[1] == (byte) 0xff) {
-            return StandardCharsets.UTF_16BE;
-        }
-        if (bytes.length >= 4 && bytes[0] > 0 && bytes[1] == 0 && bytes[2] > 0 && bytes[3] == 0) {
-            return StandardCharsets.UTF_16LE;
-        }
-        if (bytes.length >= 4 && bytes[0] == 0 && bytes[1] > 0 && bytes[2] == 0 && bytes[3] > 0) {
-            return StandardCharsets.UTF_16BE;
-        }
-        return StandardCharsets.UTF_8;
+        int mark = bytes.length < 2 ? 0 : ByteBuffer.wrap(bytes).getChar();
+        return mark == 0xfeff || mark == 0xfffe ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8;
     }
 }

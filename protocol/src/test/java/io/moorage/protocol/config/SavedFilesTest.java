@@ -24,7 +24,7 @@ class SavedFilesTest {
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
     void readsEveryEncoding(Charset charset, @TempDir Path directory) throws Exception {
-        for (String mark : List.of("", "\uFEFF")) {
+        for (String mark : charset.equals(StandardCharsets.UTF_8) ? List.of("", "\uFEFF") : List.of("\uFEFF")) {
             assertThat(UserText.value((mark + "s3crät \r\n").getBytes(charset))).isEqualTo("s3crät");
             assertThat(Documents.readJson((mark + "{\"by\": 2}\r\n").getBytes(charset), Body.class, "the body"))
                     .extracting(Body::by)
@@ -41,6 +41,17 @@ class SavedFilesTest {
                     .hasFileName("x");
             source.check(true);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-16LE", "UTF-16BE"})
+    void namesUtf16WithoutAMark(Charset charset, @TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("key"), "secret\r\n", charset);
+        assertThatThrownBy(() -> UserText.read(file)).hasMessageContaining("UTF-16 without a byte order mark");
+        assertThatThrownBy(() -> UserText.readLeniently(file)).hasMessageContaining("UTF-16 without a byte order mark");
+        assertThat(Documents.readJson("{\"by\": 2}".getBytes(charset), Body.class, "the body"))
+                .extracting(Body::by)
+                .isEqualTo(2L);
     }
 
     @Test

@@ -92,7 +92,7 @@ final class PolicyParser {
             throw malformed("A policy has at most " + BucketPolicy.MAX_BYTES + " bytes");
         }
         try {
-            return JSON.readTree(UserText.value(json.getBytes(StandardCharsets.UTF_8)));
+            return JSON.readTree(UserText.value(json));
         } catch (JsonProcessingException e) {
             throw malformed(S3ErrorCode.MALFORMED_POLICY.message() + ": " + Documents.syntax(e, "the policy", "JSON"));
         }
