@@ -4,6 +4,7 @@ import io.moorage.client.cache.CacheSettings;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.config.ConfigSource;
+import io.moorage.protocol.http.IpRange;
 import io.moorage.protocol.memory.ProcessSize;
 import java.nio.file.Path;
 import java.util.ArrayList;

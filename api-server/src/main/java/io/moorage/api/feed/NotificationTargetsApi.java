@@ -1,11 +1,11 @@
 package io.moorage.api.feed;
 
-import io.moorage.api.config.IpRange;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.volumes.SystemRecords;
 import io.moorage.api.volumes.SystemRecords.Versioned;
 import io.moorage.api.volumes.VolumeAccess;
+import io.moorage.protocol.http.IpRange;
 import io.moorage.sdk.model.Items;
 import io.moorage.sdk.model.WebhookInfo;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.moorage.api.feed;
 
-import io.moorage.api.config.IpRange;
+import io.moorage.protocol.http.IpRange;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.UnknownHostException;

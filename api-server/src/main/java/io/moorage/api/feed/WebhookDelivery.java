@@ -1,7 +1,6 @@
 package io.moorage.api.feed;
 
 import com.google.protobuf.ByteString;
-import io.moorage.api.config.IpRange;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.security.Authorizer;
 import io.moorage.api.volumes.AuthorizedFeed;
@@ -16,6 +15,7 @@ import io.moorage.client.kv.Election;
 import io.moorage.client.kv.Kv.ChangeSet;
 import io.moorage.client.kv.Lock;
 import io.moorage.client.kv.Position;
+import io.moorage.protocol.http.IpRange;
 import io.moorage.protocol.memory.SharedLimit;
 import io.moorage.protocol.tasks.ExponentialBackoff;
 import io.moorage.protocol.tasks.Timers;

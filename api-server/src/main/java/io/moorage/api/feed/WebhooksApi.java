@@ -1,6 +1,5 @@
 package io.moorage.api.feed;
 
-import io.moorage.api.config.IpRange;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.kv.ChangeJson;
@@ -13,6 +12,7 @@ import io.moorage.api.volumes.SystemRecords.Versioned;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.kv.Position;
 import io.moorage.protocol.KeyPrefixes;
+import io.moorage.protocol.http.IpRange;
 import io.moorage.protocol.text.UrlSecrets;
 import io.moorage.sdk.model.Items;
 import io.moorage.sdk.model.WebhookInfo;

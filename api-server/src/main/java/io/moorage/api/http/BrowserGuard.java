@@ -1,7 +1,7 @@
 package io.moorage.api.http;
 
 import com.google.common.base.Ascii;
-import io.moorage.api.config.IpRange;
+import io.moorage.protocol.http.IpRange;
 import jakarta.servlet.http.HttpServletRequest;
 import java.net.URI;
 import java.util.List;

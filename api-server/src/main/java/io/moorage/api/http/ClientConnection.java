@@ -1,6 +1,6 @@
 package io.moorage.api.http;
 
-import io.moorage.api.config.IpRange;
+import io.moorage.protocol.http.IpRange;
 import jakarta.servlet.http.HttpServletRequest;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.moorage.api.kubernetes.KubernetesConnection;
 import io.moorage.protocol.config.ConfigException;
+import io.moorage.protocol.http.IpRange;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -3,7 +3,7 @@ package io.moorage.api.feed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.moorage.api.config.IpRange;
+import io.moorage.protocol.http.IpRange;
 import java.net.InetAddress;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -3,7 +3,7 @@ package io.moorage.api.feed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
-import io.moorage.api.config.IpRange;
+import io.moorage.protocol.http.IpRange;
 import io.moorage.protocol.http.ProxyRules;
 import io.moorage.protocol.v1.Change;
 import io.moorage.testkit.EndlessServer;

@@ -2,7 +2,7 @@ package io.moorage.api.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.moorage.api.config.IpRange;
+import io.moorage.protocol.http.IpRange;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -6,7 +6,6 @@ import com.google.common.base.Strings;
 import com.google.common.net.InetAddresses;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.http.BoundedRequest.HttpProxy;
-import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.MalformedURLException;
 import java.net.URI;
@@ -16,7 +15,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
@@ -34,7 +32,6 @@ public final class ProxyRules {
     private static final Pattern INSIDE_NAME =
             Pattern.compile("[^.]*|.*\\.(svc|cluster\\.local|localhost)|metadata\\.google\\.internal");
 
-    private static final Pattern RANGE = Pattern.compile("([^/]+)(?:/(\\d{1,3}))?");
     private static final int HTTP_PORT = 80;
     private static final int HTTPS_PORT = 443;
 
@@ -88,19 +85,10 @@ public final class ProxyRules {
             return true;
         }
         return InetAddresses.isInetAddress(host)
-                ? isInRange(InetAddresses.forString(host).getAddress(), name)
+                ? IpRange.parse(name)
+                        .filter(range -> range.contains(InetAddresses.forString(host)))
+                        .isPresent()
                 : host.equals(name) || host.endsWith("." + name);
-    }
-
-    private static boolean isInRange(byte[] address, String text) {
-        Matcher range = RANGE.matcher(text);
-        if (!range.matches() || !InetAddresses.isInetAddress(range.group(1))) {
-            return false;
-        }
-        byte[] network = InetAddresses.forString(range.group(1)).getAddress();
-        int freeBits = range.group(2) == null ? 0 : network.length * 8 - Integer.parseInt(range.group(2));
-        return network.length == address.length
-                && new BigInteger(1, network).xor(new BigInteger(1, address)).bitLength() <= freeBits;
     }
 
     /**

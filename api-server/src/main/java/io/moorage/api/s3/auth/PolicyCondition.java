@@ -1,7 +1,7 @@
 package io.moorage.api.s3.auth;
 
-import io.moorage.api.config.IpRange;
 import io.moorage.api.http.HttpDates;
+import io.moorage.protocol.http.IpRange;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.List;

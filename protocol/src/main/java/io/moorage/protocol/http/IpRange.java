@@ -1,10 +1,13 @@
-package io.moorage.api.config;
+package io.moorage.protocol.http;
 
+import io.netty.handler.ipfilter.IpFilterRuleType;
+import io.netty.handler.ipfilter.IpSubnetFilterRule;
 import java.net.InetAddress;
-import java.net.UnknownHostException;
+import java.net.InetSocketAddress;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * A range of IP addresses in CIDR notation (RFC 4632, RFC 4291 §2.3). Immutable.
@@ -12,10 +15,10 @@ import java.util.regex.Pattern;
  * @param address any address of the range
  * @param prefixBits number of leading bits that all its addresses share
  */
+@NullMarked
 public record IpRange(InetAddress address, int prefixBits) {
-    private static final Pattern V4 =
-            Pattern.compile("(?:(?:25[0-5]|2[0-4]\\d|1?\\d?\\d)\\.){3}(?:25[0-5]|2[0-4]\\d|1?\\d?\\d)");
-    private static final Pattern V6 = Pattern.compile("[0-9a-fA-F]*:[0-9a-fA-F:.]*");
+    /** {@link InetAddress#ofLiteral} alone would also accept forms such as 127.1, 010.0.0.1, [::1] and fe80::1%eth0. */
+    private static final Pattern ADDRESS = Pattern.compile("(?:[12]?\\d?\\d\\.){3}[12]?\\d?\\d|\\p{XDigit}*:[\\p{XDigit}:.]*");
 
     /** Parses "10.0.0.0/8", "fd00::/8" or a single address. Returns empty for anything else, host names included. */
     public static Optional<IpRange> parse(String text) {
@@ -33,14 +36,10 @@ public record IpRange(InetAddress address, int prefixBits) {
                 : Optional.empty();
     }
 
-    /** Parses an address without asking DNS, which InetAddress does for everything that is not an address. */
     private static Optional<InetAddress> parseAddress(String text) {
-        if (!V4.matcher(text).matches() && !V6.matcher(text).matches()) {
-            return Optional.empty();
-        }
         try {
-            return Optional.of(InetAddress.getByName(text));
-        } catch (UnknownHostException e) {
+            return Optional.of(text).filter(ADDRESS.asMatchPredicate()).map(InetAddress::ofLiteral);
+        } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
     }
@@ -66,17 +65,8 @@ public record IpRange(InetAddress address, int prefixBits) {
 
     /** Returns false for addresses of the other IP version. */
     public boolean contains(InetAddress other) {
-        byte[] own = address.getAddress();
-        byte[] octets = other.getAddress();
-        if (own.length != octets.length) {
-            return false;
-        }
-        for (int bit = 0; bit < prefixBits; bit++) {
-            int mask = 0x80 >> bit % 8;
-            if ((own[bit / 8] & mask) != (octets[bit / 8] & mask)) {
-                return false;
-            }
-        }
-        return true;
+        return address.getClass() == other.getClass()
+                && new IpSubnetFilterRule(address, prefixBits, IpFilterRuleType.ACCEPT)
+                        .matches(new InetSocketAddress(other, 0));
     }
 }
