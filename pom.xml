@@ -125,6 +125,7 @@
     <protobuf.version>4.37.1</protobuf.version>
     <record-builder.version>53</record-builder.version>
     <ratis.version>3.3.1</ratis.version>
+    <ratis-thirdparty.version>1.1.2</ratis-thirdparty.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
   </properties>
@@ -316,6 +317,12 @@
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-grpc</artifactId>
         <version>${ratis.version}</version>
+      </dependency>
+      <dependency>
+        <!-- Ratis 3.3.1 asks for 1.1.0, whose copy of Netty has security advisories. Remove this when Ratis has caught up. -->
+        <groupId>org.apache.ratis</groupId>
+        <artifactId>ratis-thirdparty-misc</artifactId>
+        <version>${ratis-thirdparty.version}</version>
       </dependency>
       <dependency>
         <groupId>org.rocksdb</groupId>
