@@ -1,7 +1,8 @@
 package io.moorage.backup;
 
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.hash.Hashing;
 import io.moorage.backup.repository.BlobType;
 import io.moorage.backup.repository.Repository;
@@ -35,7 +36,6 @@ public final class MissingFiles {
     private static final String SUFFIX = ".missing";
     private static final int MAX_LISTED = 100;
     private static final int BLOB_BYTES = 1 << 20;
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Repository repository;
     private final List<String> first = new CopyOnWriteArrayList<>();

@@ -1,7 +1,6 @@
 package io.moorage.backup;
 
 import com.google.common.math.LongMath;
-import com.google.common.primitives.Longs;
 import io.moorage.protocol.StoreLimits;
 import java.math.RoundingMode;
 import java.time.Duration;
@@ -45,7 +44,7 @@ final class PartLengths {
     /** Learns from a finished put. The length at most doubles, because a pace lets the first bytes pass without waiting. */
     synchronized void measured(long bytes, long nanos) {
         long fitting = (long) Math.min(2.0 * presentBytes, (double) bytes * TARGET_NANOS / Math.max(1, nanos));
-        presentBytes = Longs.constrainToRange(fitting / MIN_BYTES * MIN_BYTES, MIN_BYTES, MAX_BYTES);
+        presentBytes = Math.clamp(fitting / MIN_BYTES * MIN_BYTES, MIN_BYTES, MAX_BYTES);
     }
 
     /**

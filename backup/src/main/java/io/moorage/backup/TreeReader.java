@@ -1,7 +1,8 @@
 package io.moorage.backup;
 
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.objectstore.RepositoryException;
@@ -21,8 +22,6 @@ import java.util.function.Consumer;
 
 /** Reads the entries of a tree in byte order of their keys. Only the directories of the present key are in memory. Not thread-safe. */
 final class TreeReader {
-    private static final ObjectMapper JSON = new ObjectMapper();
-
     /** @param key of an entry; that of a directory ends with "/" */
     record KeyedNode(String key, TreeNode node) {}
 

@@ -1,6 +1,7 @@
 package io.moorage.backup;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import io.moorage.backup.repository.BlobType;
 import io.moorage.backup.repository.Repository;
 import io.moorage.protocol.v1.Entry;
@@ -25,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
  * next ones are copied meanwhile. Only these and the directories of the present key are in memory. Not thread-safe.
  */
 final class TreeWriter {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int MAX_UNCUT = 25_000;
     private static final int MIN_PORTION = 2000;
     private static final int MAX_PORTION = 16_000;

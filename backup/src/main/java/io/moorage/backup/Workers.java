@@ -2,7 +2,6 @@ package io.moorage.backup;
 
 import com.google.common.base.Throwables;
 import com.google.common.collect.Iterables;
-import com.google.common.primitives.Ints;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.StoreLimits;
@@ -53,7 +52,7 @@ final class Workers implements AutoCloseable {
 
     /** Reads mostly need the CPU. More than one for each core gain little, and delay the requests that the same machine serves. */
     static Workers forReading() {
-        return new Workers(Ints.constrainToRange(ProcessSize.current().cores(), MIN_SHORT_THREADS, SHORT_THREADS));
+        return new Workers(Math.clamp(ProcessSize.current().cores(), MIN_SHORT_THREADS, SHORT_THREADS));
     }
 
     /** Writes mostly wait for their commits. */

@@ -1,6 +1,7 @@
 package io.moorage.objectstore;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.google.common.base.Ascii;
 import com.google.common.collect.ImmutableMap;
 import io.moorage.objectstore.TargetLocation.Credential;
@@ -141,7 +142,7 @@ final class AwsLoans {
             // S3 uses the caller's permissions for a bucket that is encrypted with a KMS key.
             statements.add(allowIf(List.of("kms:Decrypt", "kms:GenerateDataKey"), "*", "kms:ViaService", "s3.*"));
         }
-        return new ObjectMapper().writeValueAsString(ImmutableMap.of("Version", "2012-10-17", "Statement", statements));
+        return JSON.writeValueAsString(ImmutableMap.of("Version", "2012-10-17", "Statement", statements));
     }
 
     private static Map<String, Object> allow(List<String> actions, String resource) {

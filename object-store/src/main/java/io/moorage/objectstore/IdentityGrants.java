@@ -1,8 +1,9 @@
 package io.moorage.objectstore;
 
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.objectstore.TargetLocation.Credential;
 import java.net.URI;
 import java.util.ArrayList;
@@ -53,7 +54,7 @@ public record IdentityGrants(List<Grant> grants) {
         String form = "it must be a list such as [{\"namespace\": \"photos\", \"url\": \"s3://backups/photos\"}]";
         JsonNode list;
         try {
-            list = new ObjectMapper().readTree(json);
+            list = JSON.readTree(json);
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException(form, e);
         }

@@ -1,7 +1,8 @@
 package io.moorage.testkit;
 
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
@@ -17,8 +18,6 @@ import java.util.Map;
  * cloud.google.com/storage/docs/bucket-lock and object-lock. Unless it {@link #maySetRetention}, the caller has roles/storage.objectUser.
  */
 public final class RetainingGoogleStore extends RetainingStore {
-    private static final ObjectMapper JSON = new ObjectMapper();
-
     /** Whether Object Retention Lock is enabled. */
     public volatile boolean hasObjectRetention = true;
 

@@ -11,11 +11,11 @@ import io.moorage.api.security.token.TokenVerifier.ClientSecret;
 import io.moorage.api.security.token.TokenVerifier.OidcIssuer;
 import io.moorage.crds.ApiSpec;
 import io.moorage.crds.StorageCluster;
+import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.errors.Reasons;
 import io.moorage.protocol.tasks.OnDemandPool;
 import io.moorage.protocol.tls.CaCertificates;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -120,11 +120,7 @@ final class KubernetesIssuers {
         try {
             Secret found = kubernetes.resource(Secret.class, name).get();
             Map<String, String> data = found == null || found.getData() == null ? Map.of() : found.getData();
-            // A Secret that was made from a file has its line end, and perhaps its byte order mark.
-            String value = new String(
-                            Base64.getDecoder().decode(data.getOrDefault(SECRET_ENTRY, "")), StandardCharsets.UTF_8)
-                    .replace("\uFEFF", "")
-                    .strip();
+            String value = UserText.value(Base64.getDecoder().decode(data.getOrDefault(SECRET_ENTRY, "")));
             return new ClientSecret(
                     value, value.isEmpty() ? what + "is missing, or has no entry " + SECRET_ENTRY + "; create it" : "");
         } catch (KubernetesClientException e) {

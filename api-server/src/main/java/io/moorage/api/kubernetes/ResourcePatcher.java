@@ -1,8 +1,9 @@
 package io.moorage.api.kubernetes;
 
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClientException;
@@ -36,8 +37,6 @@ final class ResourcePatcher {
 
     /** A JSON patch (RFC 6902), which leaves alone what it does not name. Not thread-safe. */
     static final class JsonPatch {
-        private static final ObjectMapper JSON = new ObjectMapper();
-
         private final ArrayNode operations = JSON.createArrayNode();
         private final String resourceVersion;
 

@@ -1,8 +1,8 @@
 package io.moorage.api.volumes;
 
+import static io.moorage.protocol.text.Mappers.LENIENT_JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.moorage.api.errors.Problem;
 import io.moorage.client.CallOptions;
@@ -43,8 +43,6 @@ import java.util.function.Predicate;
  * @param <T> a record that Jackson can read and write
  */
 public final class SystemRecords<T> {
-    private static final ObjectMapper JSON =
-            new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
     private static final String CONTENT_TYPE = "application/json";
     private static final int PAGE = 1000;
 
@@ -113,7 +111,7 @@ public final class SystemRecords<T> {
 
     private T parse(String name, byte[] json) {
         try {
-            return JSON.readValue(json, type);
+            return LENIENT_JSON.readValue(json, type);
         } catch (IOException e) {
             throw unreadable(name, e);
         }
@@ -182,7 +180,7 @@ public final class SystemRecords<T> {
 
     private byte[] json(T value) {
         try {
-            return JSON.writeValueAsBytes(value);
+            return LENIENT_JSON.writeValueAsBytes(value);
         } catch (JsonProcessingException e) {
             throw new IllegalArgumentException(e);
         }

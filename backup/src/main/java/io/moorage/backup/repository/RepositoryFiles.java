@@ -1,8 +1,8 @@
 package io.moorage.backup.repository;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
+import static io.moorage.protocol.text.Mappers.LENIENT_JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdInputStream;
 import com.google.common.primitives.Bytes;
@@ -28,8 +28,6 @@ import java.util.concurrent.locks.Lock;
 record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
     static final String CONFIG = Target.CONFIG;
 
-    private static final ObjectMapper JSON =
-            new ObjectMapper().configure(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES, false);
     private static final int VERSION = 2;
     /** Restic requires a valid chunker polynomial, which Moorage does not use. This one is from restic's documentation. */
     private static final String POLYNOMIAL = "3da3358b4dc173";
@@ -128,7 +126,7 @@ record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
                 RepositoryFiles files = exists(target) ? open(target, password) : createKey(target, password);
                 String id = HexFormat.of().formatHex(RepositoryKey.randomBytes(32));
                 Map<String, Object> config = Map.of("version", VERSION, "id", id, "chunker_polynomial", POLYNOMIAL);
-                target.write(CONFIG, files.key.encrypt(JSON.writeValueAsBytes(config)));
+                target.write(CONFIG, files.key.encrypt(LENIENT_JSON.writeValueAsBytes(config)));
                 return files;
             }
         } finally {
@@ -171,7 +169,7 @@ record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
         try (InputStream json = content.length > 0 && content[0] == COMPRESSED
                 ? new ZstdInputStream(new ByteArrayInputStream(content, 1, content.length - 1))
                 : new ByteArrayInputStream(content)) {
-            return Optional.ofNullable(JSON.readValue(json, type));
+            return Optional.ofNullable(LENIENT_JSON.readValue(json, type));
         } catch (IOException e) {
             throw new RepositoryException(
                     name + " in " + target + " is not in restic's format; run `restic check`: " + e.getMessage(), e);
@@ -187,7 +185,7 @@ record RepositoryFiles(Target target, RepositoryKey key, boolean isVersion1) {
     }
 
     byte[] encode(Object content) throws IOException {
-        byte[] json = JSON.writeValueAsBytes(content);
+        byte[] json = LENIENT_JSON.writeValueAsBytes(content);
         return key.encrypt(isVersion1 ? json : Bytes.concat(new byte[] {COMPRESSED}, Zstd.compress(json)));
     }
 }

@@ -1,7 +1,8 @@
 package io.moorage.backup.repository;
 
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
@@ -38,7 +39,6 @@ final class RepositoryKey {
     private static final int SCRYPT_N = 32_768;
     private static final int SCRYPT_R = 8;
     private static final int SCRYPT_P = 1;
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final SecureRandom RANDOM = new SecureRandom();
 
     /** Looking up a cipher takes longer than encrypting a small file. */

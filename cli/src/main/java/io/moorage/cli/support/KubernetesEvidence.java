@@ -1,7 +1,8 @@
 package io.moorage.cli.support;
 
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
@@ -18,7 +19,6 @@ import org.jspecify.annotations.NullMarked;
 /** Collects Moorage's resources, events and logs from Kubernetes. It asks for no Secret or ConfigMap, and leaves other applications out. */
 @NullMarked
 public final class KubernetesEvidence {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int MAX_ITEMS = 5000;
     private static final int MAX_LOG_BYTES = 16 << 20;
     private static final String CORE = "/api/v1";

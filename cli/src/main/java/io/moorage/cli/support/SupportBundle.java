@@ -1,7 +1,8 @@
 package io.moorage.cli.support;
 
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.moorage.cli.TerminalText;
 import io.moorage.protocol.errors.Reasons;
 import java.io.Closeable;
@@ -22,8 +23,6 @@ import org.jspecify.annotations.Nullable;
 public final class SupportBundle implements Closeable {
     /** How much of the end of each log is collected. */
     static final int LOG_LINES = 5000;
-
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Collects one part. */
     public interface Collector {

@@ -1,7 +1,6 @@
 package io.moorage.client.cache;
 
 import com.google.common.cache.CacheBuilder;
-import com.google.common.primitives.Longs;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.NullMarked;
@@ -28,7 +27,10 @@ final class FillPolicy {
     private final long capacityBytes;
     private final AtomicLong creditBytes;
 
-    /** How often the latest pieces were missed, for as many as the cache has room for. A hit removes its piece. */
+    /**
+     * How often the latest pieces were missed, for as many as the cache has room for. A hit removes its piece. Caffeine would keep the
+     * frequent pieces instead of the latest.
+     */
     private final ConcurrentMap<PieceKey, Integer> misses;
 
     FillPolicy(long capacityBytes) {
@@ -74,6 +76,6 @@ final class FillPolicy {
     }
 
     private void addCredit(long bytes) {
-        creditBytes.updateAndGet(credit -> Longs.constrainToRange(credit + bytes, -capacityBytes, capacityBytes));
+        creditBytes.updateAndGet(credit -> Math.clamp(credit + bytes, -capacityBytes, capacityBytes));
     }
 }

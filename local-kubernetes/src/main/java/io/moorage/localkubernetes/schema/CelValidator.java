@@ -1,7 +1,8 @@
 package io.moorage.localkubernetes.schema;
 
+import static io.moorage.localkubernetes.schema.ResourceCatalog.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import dev.cel.bundle.Cel;
 import dev.cel.bundle.CelFactory;
 import dev.cel.common.CelFunctionDecl;
@@ -27,8 +28,6 @@ import java.util.concurrent.ConcurrentHashMap;
  * with their old values.
  */
 final class CelValidator {
-    private static final ObjectMapper JSON = new ObjectMapper();
-
     private final Map<String, CelRuntime.Program> programs = new ConcurrentHashMap<>();
     private final Cel cel = CelFactory.standardCelBuilder()
             .setStandardMacros(CelStandardMacro.STANDARD_MACROS)

@@ -1,8 +1,9 @@
 package io.moorage.localkubernetes.schema;
 
+import static io.moorage.localkubernetes.schema.ResourceCatalog.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
@@ -18,7 +19,6 @@ import java.util.function.Consumer;
  * Not thread-safe.
  */
 final class FieldSet {
-    private static final ObjectMapper JSON = new ObjectMapper();
     /** Fields of metadata that no manager owns. */
     private static final Set<String> UNOWNED_METADATA = Set.of(
             "name",

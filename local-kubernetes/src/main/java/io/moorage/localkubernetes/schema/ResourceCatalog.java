@@ -23,6 +23,9 @@ import java.util.Optional;
  * CustomResourceDefinitions.
  */
 public final class ResourceCatalog {
+    /** The whole module shares it, so it must not be configured. */
+    public static final ObjectMapper JSON = new ObjectMapper();
+
     private static final String RESOURCES = "/io/moorage/localkubernetes/";
     private static final String OBJECT_META = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 
@@ -35,10 +38,9 @@ public final class ResourceCatalog {
     }
 
     public static ResourceCatalog load() {
-        ObjectMapper json = new ObjectMapper();
-        ResourceCatalog catalog = new ResourceCatalog((ObjectNode) read(RESOURCES + "kubernetes-schemas.json", json));
+        ResourceCatalog catalog = new ResourceCatalog((ObjectNode) read(RESOURCES + "kubernetes-schemas.json", JSON));
         read(RESOURCES + "kinds.yaml", new YAMLMapper()).forEach(catalog::addBuiltIn);
-        PackedDefinitions.read(json).forEach(catalog::addCustom);
+        PackedDefinitions.read(JSON).forEach(catalog::addCustom);
         return catalog;
     }
 

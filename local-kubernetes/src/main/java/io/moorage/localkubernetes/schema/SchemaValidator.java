@@ -1,7 +1,8 @@
 package io.moorage.localkubernetes.schema;
 
+import static io.moorage.localkubernetes.schema.ResourceCatalog.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.base.Suppliers;
@@ -25,7 +26,6 @@ import java.util.function.Supplier;
  * the start of a local cluster.
  */
 public final class SchemaValidator {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int MAX_SHOWN_VALUE = 120;
 
     /**

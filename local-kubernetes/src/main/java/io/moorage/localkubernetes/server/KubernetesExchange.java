@@ -1,8 +1,9 @@
 package io.moorage.localkubernetes.server;
 
+import static io.moorage.localkubernetes.schema.ResourceCatalog.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.localkubernetes.schema.ResourceCatalog;
 import java.io.IOException;
@@ -21,7 +22,6 @@ import org.eclipse.jetty.util.Fields;
 /** An HTTP request and its response: path, query and body in Kubernetes' terms. */
 final class KubernetesExchange {
     private static final int MAX_BODY_BYTES = 3 * 1024 * 1024;
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Carries a request and its response. */
     interface Transport {

@@ -1,8 +1,9 @@
 package io.moorage.localkubernetes.server;
 
+import static io.moorage.localkubernetes.schema.ResourceCatalog.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
@@ -28,7 +29,6 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class LogContent {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int CHECKSUM_LENGTH = 8;
 
     /** The last line of each resource. That of a deleted one has no object. */

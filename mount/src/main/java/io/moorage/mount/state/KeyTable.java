@@ -28,7 +28,10 @@ public final class KeyTable implements Closeable {
     private final RandomAccessFile file;
     private final StateKey stateKey;
 
-    /** The latest keys for which the disk had no room. If one is evicted, the kernel gets ESTALE and looks its path up again. */
+    /**
+     * The latest keys for which the disk had no room. If one is evicted, the kernel gets ESTALE and looks its path up again. Caffeine might
+     * evict a new key before an old one.
+     */
     private final Cache<Long, String> unstored = CacheBuilder.newBuilder()
             .concurrencyLevel(1)
             .maximumWeight(MAX_UNSTORED_BYTES)

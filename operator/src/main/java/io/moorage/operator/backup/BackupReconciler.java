@@ -1,8 +1,8 @@
 package io.moorage.operator.backup;
 
+import static io.moorage.protocol.text.Mappers.LENIENT_JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.Quantity;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.javaoperatorsdk.operator.api.config.informer.Informer;
@@ -72,8 +72,6 @@ public final class BackupReconciler implements Reconciler<Backup> {
     private static final String RESULT = "moorage.io/result";
 
     private static final int SAVED_KEYS = 10;
-    private static final ObjectMapper JSON =
-            new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
 
     /** The round that follows the last status forgets the job. */
     private static final Duration CLEAN_UP_DELAY = Duration.ofSeconds(1);
@@ -216,7 +214,7 @@ public final class BackupReconciler implements Reconciler<Backup> {
         try {
             return result == null || !Origin.isRestored(backup)
                     ? Optional.empty()
-                    : Optional.ofNullable(JSON.readValue(result, BackupStatus.class));
+                    : Optional.ofNullable(LENIENT_JSON.readValue(result, BackupStatus.class));
         } catch (JsonProcessingException e) {
             return Optional.empty();
         }

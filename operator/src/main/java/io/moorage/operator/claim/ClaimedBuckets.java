@@ -1,6 +1,7 @@
 package io.moorage.operator.claim;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.PersistentVolume;
@@ -33,8 +34,6 @@ import org.jspecify.annotations.Nullable;
 /** Finds or creates the Volume of a claim, and keeps it in step with the claim. Every method can be repeated. Thread-safe. */
 @NullMarked
 final class ClaimedBuckets {
-    private static final ObjectMapper JSON = new ObjectMapper();
-
     /** The size does not count names and metadata, of which an entry may have 25 KiB. This is also the default inode ratio of ext4. */
     private static final long BYTES_PER_ENTRY = 16 * 1024;
 

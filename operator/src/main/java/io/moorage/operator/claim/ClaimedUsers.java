@@ -1,6 +1,7 @@
 package io.moorage.operator.claim;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.crds.BucketClaim;
@@ -27,8 +28,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class ClaimedUsers {
-    private static final ObjectMapper JSON = new ObjectMapper();
-
     /** Annotation of the user: the last rotation that the claim has asked for. */
     private static final String CLAIM_ROTATION = "moorage.io/claim-rotation";
 

@@ -1,8 +1,9 @@
 package io.moorage.operator.claim;
 
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.crds.Volume;
 import java.util.List;
@@ -14,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class PublicPolicy {
     private static final String SID = "PublicReadOfBucketClaim";
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     private PublicPolicy() {}
 

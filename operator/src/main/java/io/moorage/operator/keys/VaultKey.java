@@ -1,8 +1,9 @@
 package io.moorage.operator.keys;
 
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.collect.Comparators;
 import com.google.common.collect.ImmutableListMultimap;
 import com.google.protobuf.ByteString;
@@ -35,7 +36,6 @@ import org.slf4j.LoggerFactory;
 /** A key of <a href="https://developer.hashicorp.com/vault/api-docs/secret/transit">Vault's transit engine</a>. For one thread at a time. */
 final class VaultKey implements WrappingKey {
     private static final Logger LOG = LoggerFactory.getLogger(VaultKey.class);
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final Limits LIMITS =
             new Limits(Duration.ofSeconds(5), Duration.ofSeconds(5), Duration.ofSeconds(15), 0, 16 << 10);
     private static final Pattern OTHER_KEY =

@@ -1,6 +1,7 @@
 package io.moorage.operator.user;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.base.Splitter;
@@ -65,9 +66,6 @@ public final class KnownUsers {
 
     /** A user that is created at most this long after its cluster came with it. */
     private static final Duration CREATED_TOGETHER = Duration.ofHours(1);
-
-    /** Keeps the nulls by which a merge patch removes entries. */
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
      * The last user of a name. The times are in ms since 1970, and 0 for never.
@@ -325,6 +323,7 @@ public final class KnownUsers {
             written = resource(kubernetes, cluster)
                     .patch(
                             PatchContext.of(PatchType.JSON_MERGE),
+                            // The tree keeps the nulls by which a merge patch removes entries.
                             JSON.valueToTree(Map.of("data", changes)).toString());
         }
         entries.put(cluster.getMetadata().getUid(), written.getData());

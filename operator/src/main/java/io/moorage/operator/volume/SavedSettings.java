@@ -1,10 +1,10 @@
 package io.moorage.operator.volume;
 
+import static io.moorage.protocol.text.Mappers.JSON;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.crds.BucketTypes.S3Settings;
 import io.moorage.crds.FormerUsers;
@@ -63,8 +63,6 @@ record SavedSettings(
         String clusterUid,
         Instant aclsSince,
         Instant changedAt) {
-    static final ObjectMapper JSON = new ObjectMapper();
-
     private static final Logger LOG = LoggerFactory.getLogger(SavedSettings.class);
     private static final String LABEL = "moorage.io/settings";
 

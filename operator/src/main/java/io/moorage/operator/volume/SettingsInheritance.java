@@ -1,6 +1,6 @@
 package io.moorage.operator.volume;
 
-import static io.moorage.operator.volume.SavedSettings.JSON;
+import static io.moorage.protocol.text.Mappers.JSON;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;

@@ -1,6 +1,6 @@
 package io.moorage.operator.volume;
 
-import static io.moorage.operator.volume.SavedSettings.JSON;
+import static io.moorage.protocol.text.Mappers.JSON;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;

@@ -18,7 +18,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public record IpRange(InetAddress address, int prefixBits) {
     /** {@link InetAddress#ofLiteral} alone would also accept forms such as 127.1, 010.0.0.1, [::1] and fe80::1%eth0. */
-    private static final Pattern ADDRESS = Pattern.compile("(?:[12]?\\d?\\d\\.){3}[12]?\\d?\\d|\\p{XDigit}*:[\\p{XDigit}:.]*");
+    private static final Pattern ADDRESS =
+            Pattern.compile("(?:[12]?\\d?\\d\\.){3}[12]?\\d?\\d|\\p{XDigit}*:[\\p{XDigit}:.]*");
 
     /** Parses "10.0.0.0/8", "fd00::/8" or a single address. Returns empty for anything else, host names included. */
     public static Optional<IpRange> parse(String text) {

@@ -1,6 +1,5 @@
 package io.moorage.protocol.memory;
 
-import com.google.common.primitives.Longs;
 import io.moorage.protocol.StoreLimits;
 import io.netty.util.internal.PlatformDependent;
 import org.jspecify.annotations.NullMarked;
@@ -50,7 +49,7 @@ public record ProcessSize(int machineCores, long heapBytes, long bufferBytes, bo
 
     /** Returns for how many cores a heap has memory, whatever the machine has. */
     public static int coresFor(long heapBytes) {
-        return (int) Longs.constrainToRange(heapBytes / HEAP_BYTES_PER_CORE, MIN_CORES, Short.MAX_VALUE);
+        return Math.clamp(heapBytes / HEAP_BYTES_PER_CORE, MIN_CORES, Short.MAX_VALUE);
     }
 
     /** Returns the number of cores by which to size pools of threads. */

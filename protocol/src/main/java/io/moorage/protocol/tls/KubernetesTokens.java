@@ -1,6 +1,7 @@
 package io.moorage.protocol.tls;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.sun.net.httpserver.HttpExchange;
 import io.moorage.protocol.errors.Reasons;
 import java.io.IOException;
@@ -29,7 +30,6 @@ import org.slf4j.LoggerFactory;
 @NullMarked
 public final class KubernetesTokens implements MetricsServer.Gate {
     private static final Logger LOG = LoggerFactory.getLogger(KubernetesTokens.class);
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final int TIMEOUT_MS = 4000;
 
     /** RFC 6750, section 2.1, and the colon of Rancher's tokens. */

@@ -1,7 +1,8 @@
 package io.moorage.node.disk;
 
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.errors.Reasons;
@@ -46,7 +47,6 @@ public final class StorageDirectory implements AutoCloseable {
     public static final int FORMAT_VERSION = 2;
 
     private static final Logger LOG = LoggerFactory.getLogger(StorageDirectory.class);
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
      * Identifies a storage node as a Raft member. The incarnation is drawn when the directory is first used, so a node that lost

@@ -1,7 +1,8 @@
 package io.moorage.node.scrub;
 
+import static io.moorage.protocol.text.Mappers.JSON;
+
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.node.kv.Family;
 import io.moorage.protocol.v1.ScrubInfo;
@@ -36,7 +37,6 @@ record ScrubProgress(
         boolean isPartial,
         long verifiedMs) {
     private static final Logger LOG = LoggerFactory.getLogger(ScrubProgress.class);
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /**
      * A position in a scrub. Everything before it was read. A group's extents are read first, then the column families of its state in

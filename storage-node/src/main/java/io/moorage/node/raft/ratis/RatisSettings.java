@@ -1,7 +1,6 @@
 package io.moorage.node.raft.ratis;
 
 import com.google.common.primitives.Ints;
-import com.google.common.primitives.Longs;
 import io.moorage.node.config.NodeConfig;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
@@ -43,7 +42,7 @@ public final class RatisSettings {
     }
 
     static int maxReplicas(long directMemoryBytes) {
-        long transferBytes = Longs.constrainToRange(TRANSFER_BYTES, directMemoryBytes / 4, directMemoryBytes / 2);
+        long transferBytes = Math.clamp(TRANSFER_BYTES, directMemoryBytes / 4, directMemoryBytes / 2);
         return Math.max(1, Ints.saturatedCast((directMemoryBytes - transferBytes) / WRITE_BUFFER_BYTES));
     }
 
