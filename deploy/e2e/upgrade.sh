@@ -5,7 +5,7 @@
 # before its last node, as docs/releases.md describes.
 #
 # common.sh and mounts.sh have more settings. The claim needs privileged pods, /dev/fuse and Helm 3.16, but no sidecar.
-#   E2E_FORMER_IMAGE   image of the last release, such as a build of commit 34073fa3
+#   E2E_FORMER_IMAGE   image of the last release, such as a build of commit fb9362f7
 #   E2E_FORMER_CHART   its chart: a directory or an archive
 #   E2E_CSI            false: leave out the driver and the claim; true
 #   E2E_ROLLBACKS      false: leave out both rollbacks; true
@@ -50,10 +50,27 @@ roll_back() {
   mount_lives_with "$E2E_FORMER_IMAGE"
 }
 
+# A Volume that was stored as v1alpha1. No operator watches its namespace, so none stores it again.
+can_store_v1alpha1() { [ "${E2E_DEFINITIONS:-true}" = true ]; }
+set_storage_version() { # STORES-V1BETA1 STORES-V1ALPHA1
+  kubectl patch customresourcedefinition volumes.moorage.io --type json --patch "[{op: replace, path: /spec/versions/0/storage, value: $1},
+    {op: replace, path: /spec/versions/1/storage, value: $2}, {op: replace, path: /spec/versions/1/served, value: true}]" >/dev/null
+  # Kubernetes does not report when its handlers follow a definition.
+  sleep 5
+}
+apply_ancient() { volume ancient "$1" | s apply --server-side --filename - >/dev/null; } # DELETION-POLICY
+ancient() { s get volumes.v1beta1.moorage.io ancient --output json | jq --compact-output --sort-keys "$1"; } # JQ-FILTER
+
 step "install the last release with two clusters"
 create_namespaces
 if has_claim; then prepare_mounts; else say "SKIPPED: the mounted claim, because E2E_CSI is $E2E_CSI"; fi
 install_former "${values[@]}"
+if can_store_v1alpha1; then
+  set_storage_version false true
+  api_version=moorage.io/v1alpha1 apply_ancient Retain
+  set_storage_version true false
+  former_spec=$(ancient .spec)
+fi
 {
   volume photos Retain
   volume mounted Retain | sed 's/^  replicas: 3/&\n  mountable: true/'
@@ -140,10 +157,15 @@ step "the second cluster is updated without its window"
 wait_for "$patience" "the second cluster runs this release" runs_image second "$image"
 wait_for "$patience" "the second cluster has recovered" settled 1 second
 
-step "manifests of v1alpha1 still apply, with a warning; changing their apiVersion changes nothing"
-generation=$(get volume/photos '{.metadata.generation}')
-[[ $(api_version=moorage.io/v1alpha1 volume photos Retain | k apply --filename - 2>&1) == *deprecated* ]] ||
-  die "v1alpha1 is refused, or accepted without a warning"
-volume photos Retain | k apply --filename - >/dev/null
-equal "the generation of the volume" "$(get volume/photos '{.metadata.generation}')" "$generation"
+if can_store_v1alpha1; then
+  step "v1alpha1 is not served, but a resource that was stored with it is read whole, and can be applied"
+  if kubectl get --raw "/apis/moorage.io/v1alpha1/namespaces/$system/volumes" >/dev/null 2>&1; then die "v1alpha1 is still served"; fi
+  equal "the spec" "$(ancient .spec)" "$former_spec"
+  # Kubernetes adds the defaults of the stored version, and only v1beta1 has one for the status.
+  equal "the status, which shows that the stored version is still v1alpha1" "$(ancient .status)" null
+  apply_ancient Delete
+  equal "the applied spec" "$(ancient .spec)" "$(jq --compact-output '.deletionPolicy = "Delete"' <<<"$former_spec")"
+else
+  say "SKIPPED: the resource of v1alpha1, because E2E_DEFINITIONS is $E2E_DEFINITIONS"
+fi
 summary

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
@@ -18,6 +19,8 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
+import io.moorage.crds.VolumeSpec;
+import io.moorage.localkubernetes.server.ResourceStore;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -81,20 +84,29 @@ class KubernetesApiTest {
     }
 
     @Test
-    void aResourceOfTheFormerVersionIsServedInBothVersions() {
-        apply("former", false, VOLUME.replace("v1beta1", "v1alpha1"));
-        assertThat(get().getApiVersion()).isEqualTo("moorage.io/v1beta1");
+    void aResourceThatWasStoredAsV1alpha1IsServedWholeAsV1beta1() throws Exception {
+        apply("former", false, VOLUME);
+        ResourceStore.Key key = new ResourceStore.Key("volumes.moorage.io", "default", "photos");
+        ObjectNode stored = kubernetes.store.get(key).orElseThrow().deepCopy();
+        stored.findParents("apiVersion").forEach(each -> ((ObjectNode) each).put("apiVersion", "moorage.io/v1alpha1"));
+        kubernetes.store.put(key, stored.put("apiVersion", "moorage.io/v1alpha1"));
+        kubernetes.store.force();
+        VolumeSpec spec = get().getSpec();
+        stop();
+        start();
 
+        assertThat(get().getSpec()).isEqualTo(spec);
+        assertThat(kubernetes.client.raw("/apis/moorage.io/v1beta1/namespaces/default/volumes"))
+                .contains("\"items\":[{\"apiVersion\":\"moorage.io/v1beta1\"", "\"size\":\"5Gi\"");
+        assertThat(kubernetes.client.raw("/apis/moorage.io/v1alpha1/namespaces/default/volumes"))
+                .isNull();
         assertThat(apply("former", false, VOLUME).getMetadata().getGeneration())
                 .as("another apiVersion is no change of the spec")
                 .isEqualTo(1);
-        kubernetes
-                .client
-                .resource(volume())
-                .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"replicas\":5}}");
-
-        assertThat(kubernetes.client.raw("/apis/moorage.io/v1alpha1/namespaces/default/volumes"))
-                .contains("\"items\":[{\"apiVersion\":\"moorage.io/v1alpha1\"", "\"replicas\":5");
+        assertThat(apply("former", false, VOLUME.replace("replicas: 3", "replicas: 5"))
+                        .getMetadata()
+                        .getGeneration())
+                .isEqualTo(2);
     }
 
     @Test

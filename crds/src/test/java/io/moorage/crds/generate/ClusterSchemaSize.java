@@ -7,8 +7,7 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 
 /**
- * Keeps the definition of StorageCluster within the 256 KiB of client-side apply (docs/development/design/upgrades.md). Four copies of a
- * pod template's schema, two in each version, take more than half of that.
+ * Keeps the definition of StorageCluster within the 256 KiB of client-side apply (docs/development/design/upgrades.md).
  */
 final class ClusterSchemaSize {
     /** Objects whose fields only the reference page describes: repeated types, and details of the status. */
@@ -74,7 +73,7 @@ final class ClusterSchemaSize {
     }
 
     /** Removes what does not affect validation. */
-    static void abridge(JSONSchemaProps schema) {
+    private static void abridge(JSONSchemaProps schema) {
         visit("", schema, (name, field) -> {
             field.setDescription(null);
             dropAlternatives(field);

@@ -3,7 +3,6 @@ package io.moorage.crds.generate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.moorage.crds.Moorage;
@@ -32,45 +31,29 @@ class PublishedDefinitionsTest {
         assertThat(json.getBytes(StandardCharsets.UTF_8).length).isLessThan(MAX_BYTES);
     }
 
+    /** Kubernetes prunes a stored resource by the schema of the version that it was stored with. */
     @ParameterizedTest
     @MethodSource("names")
-    void allVersionsHaveTheSameFieldsAndRules(String name) throws IOException {
+    void v1alpha1IsNotServedAndKeepsAllFields(String name) throws IOException {
         JsonNode versions = definition(name).at("/spec/versions");
-        assertThat(versions).hasSizeGreaterThan(1);
+        assertThat(versions).hasSize(2);
         assertThat(versions.at("/0/schema/openAPIV3Schema/properties/spec/description")
                         .asText())
                 .isNotEmpty();
-        JsonNode current = validation(versions.get(0).at("/schema/openAPIV3Schema"));
-        for (JsonNode version : versions) {
-            assertThat(validation(version.at("/schema/openAPIV3Schema")).equals(current))
-                    .as(version.path("name").asText())
-                    .isTrue();
-        }
-    }
-
-    /** Kubernetes moves what all versions share to the top of the definition, where selectable fields need a schema. */
-    @ParameterizedTest
-    @MethodSource("names")
-    void versionsWithSelectableFieldsHaveEqualSchemas(String name) throws IOException {
-        JsonNode versions = definition(name).at("/spec/versions");
-        JsonNode current = versions.get(0);
-        for (JsonNode version : versions) {
-            boolean isEqual = version.get("schema").equals(current.get("schema"));
-            assertThat(isEqual || !version.has("selectableFields")).isTrue();
-        }
+        assertThat(versions.get(1)).isEqualTo(new YAMLMapper().readTree("""
+                name: v1alpha1
+                served: false
+                storage: false
+                schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+                """));
     }
 
     @Test
-    void everyVersionOfAClusterReportsItsExternalEndpointAndLogicalBytes() throws IOException {
-        assertThat(definition("storageclusters.moorage.io").at("/spec/versions"))
-                .isNotEmpty()
-                .allSatisfy(version -> {
-                    JsonNode status = version.at("/schema/openAPIV3Schema/properties/status/properties");
-                    assertThat(status.at("/logicalBytes/format").asText()).isEqualTo("int64");
-                    assertThat(status.at("/api/properties/externalEndpoint/type")
-                                    .asText())
-                            .isEqualTo("string");
-                });
+    void aClusterReportsItsExternalEndpointAndLogicalBytes() throws IOException {
+        JsonNode status = definition("storageclusters.moorage.io")
+                .at("/spec/versions/0/schema/openAPIV3Schema/properties/status/properties");
+        assertThat(status.at("/logicalBytes/format").asText()).isEqualTo("int64");
+        assertThat(status.at("/api/properties/externalEndpoint/type").asText()).isEqualTo("string");
     }
 
     @ParameterizedTest
@@ -86,21 +69,6 @@ class PublishedDefinitionsTest {
         JsonNode port =
                 definition("storageclusters.moorage.io").findValue("tcpSocket").at("/properties/port");
         assertThat("http-metrics").matches(port.path("pattern").asText());
-    }
-
-    /** Removes from a schema what has no effect on the resources that Kubernetes accepts. */
-    private static JsonNode validation(JsonNode schema) {
-        if (schema instanceof ObjectNode object) {
-            object.remove("description");
-            if (object.path("x-kubernetes-int-or-string").asBoolean()
-                    && object.path("anyOf").toString().equals("[{\"type\":\"integer\"},{\"type\":\"string\"}]")) {
-                object.remove("anyOf");
-            }
-            object.path("properties").forEach(PublishedDefinitionsTest::validation);
-            validation(object.path("items"));
-            validation(object.path("additionalProperties"));
-        }
-        return schema;
     }
 
     private static JsonNode definition(String name) throws IOException {

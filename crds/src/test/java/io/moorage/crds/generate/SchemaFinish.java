@@ -9,8 +9,8 @@ import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceColumnDefinition;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinition;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinitionVersion;
+import io.fabric8.kubernetes.api.model.apiextensions.v1.CustomResourceDefinitionVersionBuilder;
 import io.fabric8.kubernetes.api.model.apiextensions.v1.JSONSchemaProps;
-import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.Restore;
 import io.moorage.crds.StorageCluster;
@@ -93,32 +93,26 @@ final class SchemaFinish implements CRDPostProcessor {
         }
         CustomResourceDefinitionVersion current =
                 definition.getSpec().getVersions().get(0);
-        definition.getSpec().setVersions(List.of(current, formerVersion(current)));
+        definition.getSpec().setVersions(List.of(current, unservedVersion()));
         return definition;
     }
 
     /**
-     * Has the same fields and rules, so that Kubernetes converts between the two without a webhook:
-     * docs/development/design/upgrades.md.
+     * Lets Kubernetes read the resources that were stored as v1alpha1, and apply those whose managedFields name that version. Every kind
+     * needs it: docs/development/design/upgrades.md.
      */
-    private static CustomResourceDefinitionVersion formerVersion(CustomResourceDefinitionVersion current) {
-        CustomResourceDefinitionVersion former = new KubernetesSerialization()
-                .clone(current)
-                .edit()
+    private static CustomResourceDefinitionVersion unservedVersion() {
+        return new CustomResourceDefinitionVersionBuilder()
                 .withName("v1alpha1")
+                .withServed(false)
                 .withStorage(false)
-                .withDeprecated(true)
-                .withDeprecationWarning("moorage.io/v1alpha1 is deprecated; change apiVersion to moorage.io/"
-                        + current.getName() + ", which has the same fields")
+                .withNewSchema()
+                .withNewOpenAPIV3Schema()
+                .withType("object")
+                .withXKubernetesPreserveUnknownFields(true)
+                .endOpenAPIV3Schema()
+                .endSchema()
                 .build();
-        if (!former.getSelectableFields().isEmpty()) {
-            // Kubernetes refuses versions with the same selectable fields unless their schemas are equal too.
-            return former;
-        }
-        JSONSchemaProps root = former.getSchema().getOpenAPIV3Schema();
-        ClusterSchemaSize.abridge(root);
-        root.setDescription("Deprecated. moorage.io/" + current.getName() + " has the same fields and describes them.");
-        return former;
     }
 
     /** Helm and Flux take a resource without a status for finished, but wait for one whose generation has not been observed. */

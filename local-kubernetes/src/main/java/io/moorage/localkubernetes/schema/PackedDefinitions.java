@@ -9,35 +9,23 @@ import io.moorage.crds.Moorage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Moorage's CustomResourceDefinitions as one JSON file, because parsing their YAML would delay each start. The build writes that file. In
- * it, a version has no schema if it has the same one as the first version.
+ * Moorage's CustomResourceDefinitions as one JSON file, because parsing their YAML would delay each start. The build writes that file.
  */
 @NullMarked
 public final class PackedDefinitions {
     private static final String FILE = "/io/moorage/localkubernetes/definitions.json";
-    private static final String SCHEMA = "schema";
 
     private PackedDefinitions() {}
 
     /** The only argument is the directory of this module's classes. */
     public static void main(String[] arguments) throws IOException {
-        List<JsonNode> definitions = readOriginals();
-        for (JsonNode definition : definitions) {
-            JsonNode versions = definition.at("/spec/versions");
-            versions.valueStream()
-                    .skip(1)
-                    .filter(version ->
-                            version.path(SCHEMA).equals(versions.get(0).path(SCHEMA)))
-                    .forEach(version -> ((ObjectNode) version).remove(SCHEMA));
-        }
         Path file = Path.of(arguments[0] + FILE);
-        byte[] json = new ObjectMapper().writeValueAsBytes(definitions);
+        byte[] json = new ObjectMapper().writeValueAsBytes(readOriginals());
         // A newer file would renew the jar, and with it the class archives.
         if (!Files.exists(file) || !Arrays.equals(Files.readAllBytes(file), json)) {
             Files.write(file, json);
@@ -53,13 +41,9 @@ public final class PackedDefinitions {
     }
 
     static List<ObjectNode> read(ObjectMapper json) {
-        List<ObjectNode> definitions = new ArrayList<>();
-        for (JsonNode definition : ResourceCatalog.read(FILE, json)) {
-            JsonNode versions = definition.at("/spec/versions");
-            versions.forEach(version ->
-                    ((ObjectNode) version).putIfAbsent(SCHEMA, versions.get(0).get(SCHEMA)));
-            definitions.add((ObjectNode) definition);
-        }
-        return definitions;
+        return ResourceCatalog.read(FILE, json)
+                .valueStream()
+                .map(ObjectNode.class::cast)
+                .toList();
     }
 }

@@ -8,7 +8,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
-import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -93,13 +92,9 @@ public final class ResourceCatalog {
     private void addCustom(ObjectNode crd) {
         definitions.add(crd);
         JsonNode spec = crd.path("spec");
-        // The storage version comes first, so that searches without a version find it.
-        Map<JsonNode, ObjectNode> prepared = new IdentityHashMap<>();
-        spec.path("versions")
-                .forEach(version -> addVersion(
-                        spec,
-                        version,
-                        prepared.computeIfAbsent(version.at("/schema/openAPIV3Schema"), ResourceCatalog::prepare)));
+        // Only the first version is served.
+        JsonNode version = spec.at("/versions/0");
+        addVersion(spec, version, prepare(version.at("/schema/openAPIV3Schema")));
     }
 
     private static ObjectNode prepare(JsonNode original) {

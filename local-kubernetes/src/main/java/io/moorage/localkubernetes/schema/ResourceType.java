@@ -35,7 +35,7 @@ public record ResourceType(
         return group.isEmpty() ? version : group + "/" + version;
     }
 
-    /** Returns a stored resource in this version. All versions of a type have the same fields. Does not copy them. */
+    /** Returns a stored resource in this version, also one that was stored as v1alpha1. Does not copy its fields. */
     public ObjectNode convert(ObjectNode stored) {
         ObjectNode converted = stored.objectNode().setAll(stored);
         return converted.put("apiVersion", apiVersion());

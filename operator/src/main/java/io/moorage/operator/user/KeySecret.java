@@ -1,6 +1,7 @@
 package io.moorage.operator.user;
 
 import com.google.common.primitives.Ints;
+import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.OwnerReferenceBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
@@ -212,7 +213,9 @@ record KeySecret(AccessKeyPair keys, String rotation, Instant created, List<Form
         boolean isOutdated = Stream.of(FORMER_SECRET, TRUSTED)
                 .anyMatch(entry -> data.containsKey(entry) && !desired.getData().containsKey(entry));
         return !isOutdated
-                && !actual.getMetadata().getOwnerReferences().isEmpty()
+                // The garbage collector cannot look up an owner in a version that is not served.
+                && actual.getMetadata().getOwnerReferences().stream()
+                        .anyMatch(owner -> HasMetadata.getApiVersion(StorageUser.class).equals(owner.getApiVersion()))
                 && data.entrySet().containsAll(desired.getData().entrySet())
                 && CustomResources.labels(actual)
                         .entrySet()
