@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.slf4j.LoggerFactory;
 
 /**
  * The configuration of an API server. In every section but {@code cache}, 0 and null stand for the default. Immutable.
@@ -578,15 +577,6 @@ public record ApiConfig(
                     domain,
                     DNS_LABEL + "([.]" + DNS_LABEL + ")*",
                     "the name of a host, such as s3.example.org");
-        }
-        if (settings.text(
-                        "s3.default-volume",
-                        null,
-                        "Has no effect, because each bucket is a volume. It is accepted with a warning.")
-                != null) {
-            LoggerFactory.getLogger(ApiConfig.class)
-                    .warn(
-                            "s3.default-volume has no effect, because each new bucket is a volume of its own; remove the key");
         }
         checkKeys(settings, "s3.encryption-keys-file", s3.encryptionKeysFile());
         return s3;

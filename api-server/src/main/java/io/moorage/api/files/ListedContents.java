@@ -79,7 +79,7 @@ final class ListedContents {
                     .batches()
                     .read(wanted.stream().map(Wanted::storedKey).toList(), selected.call());
         } catch (MoorageException e) {
-            // The node is of an earlier build, or one file is damaged. Single GETs retry, and name the file.
+            // One file may be damaged. Single GETs retry, and name the file.
             return new Page(page, Map.of());
         }
         return new Page(page, unchanged(read, selector.list(prefix, "", startAfter, count)));

@@ -31,7 +31,7 @@ import org.jspecify.annotations.NullMarked;
 public final class SharedLinks {
     private static final String PURPOSE = "console shared file";
 
-    /** Servers of earlier releases would ignore the ETag. They do not know this purpose, and so refuse the link. */
+    /** The last release seals and expects links with an ETag under this purpose. */
     private static final String PURPOSE_WITH_ETAG = "console shared content";
 
     private static final long MAX_SECONDS = Duration.ofDays(7).toSeconds();
@@ -39,8 +39,8 @@ public final class SharedLinks {
     /** The ETag is that of S3; "" if the link gives whatever the file holds. */
     record SharedFile(SignIn author, String volume, String path, String etag) {
         SharedFile {
-            // The links of earlier releases lack it.
-            etag = Objects.requireNonNullElse(etag, "");
+            // A link without the field cannot be unsealed.
+            Objects.requireNonNull(etag);
         }
 
         FileAddress address() {

@@ -76,9 +76,11 @@ public final class Logins {
         return true;
     }
 
-    /** Returns the login in the cookie, without checking its origin. */
+    /** Returns the login in the cookie, without checking its origin. A login that names no users is outdated, and counts as none. */
     public Optional<Login> login(Visit visit) {
-        return cookie(visit, "login").flatMap(token -> unseal(PURPOSE, token, Login.class));
+        return cookie(visit, "login")
+                .flatMap(token -> unseal(PURPOSE, token, Login.class))
+                .filter(login -> !login.origin().users().isEmpty());
     }
 
     /**

@@ -67,10 +67,10 @@ class FormerCredentialsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"key", "person"})
-    void theyWorkUntilTheirUserGoes(String origin) throws Exception {
-        assertThat(reads(origin)).allMatch(answer -> answer.endsWith("the content"));
-        S3Fixture.users().delete(NAME);
-        assertThat(reads(origin)).noneMatch(answer -> answer.contains("the content"));
+    void sessionsLoginsAndLinksAreRefused(String origin) throws Exception {
+        List<String> answers = reads(origin);
+        assertThat(answers).noneMatch(answer -> answer.contains("the content"));
+        assertThat(answers.get(0)).contains("the session token is outdated");
     }
 
     private List<String> reads(String origin) throws Exception {

@@ -12,7 +12,6 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import io.moorage.api.security.Principal;
 import io.moorage.api.security.SignIn;
 import io.moorage.api.users.Users.AccessKey;
-import io.moorage.api.users.Users.Subject;
 import io.moorage.api.users.Users.User;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.protocol.Hashes;
@@ -58,13 +57,10 @@ public final class SessionTokens {
 
     private static final String SESSION_NAME = "session";
     private static final String SECRET = "secret";
-    private static final String SUBJECT_KIND = "subjectKind";
-    private static final String SUBJECT_NAME = "subject";
-    private static final String ACCESS_KEY = "accessKey";
     private static final String POLICY = "policy";
     private static final String SIGN_IN = "signIn";
 
-    /** Precedes the user of a session with a policy. Servers that do not know session policies then find no user, and refuse it. */
+    /** Precedes the user of a session with a policy. The last release expects it. */
     private static final String RESTRICTED = "restricted:";
 
     /**
@@ -157,15 +153,8 @@ public final class SessionTokens {
                 .expirationTime(Date.from(expires))
                 .claim(SESSION_NAME, name)
                 .claim(SECRET, key.secret())
-                .claim(SIGN_IN, Wire.JSON.convertValue(signIn, Map.class))
-                // Servers of earlier releases read the remaining claims instead of the sign-in.
-                .claim(ACCESS_KEY, signIn.usedToken() ? null : signIn.name());
+                .claim(SIGN_IN, Wire.JSON.convertValue(signIn, Map.class));
         Principal principal = principal(signIn, user.name(), key.id());
-        signIn.subjects().stream()
-                .filter(user.subjects()::contains)
-                .findFirst()
-                .ifPresent(subject ->
-                        claims.claim(SUBJECT_KIND, subject.kind().name()).claim(SUBJECT_NAME, subject.name()));
         return new IssuedSession(
                 new Session(key, name, signIn, principal, expires, policy),
                 encrypt(claims.build(), UnaryOperator.identity()));
@@ -292,18 +281,11 @@ public final class SessionTokens {
                         + "; request new temporary credentials");
     }
 
-    private static SignIn signIn(JWTClaimsSet claims) throws ParseException {
-        if (claims.getClaim(SIGN_IN) != null) {
-            return Wire.JSON.convertValue(claims.getClaim(SIGN_IN), SignIn.class);
+    private static SignIn signIn(JWTClaimsSet claims) throws InvalidTokenException {
+        if (claims.getClaim(SIGN_IN) == null) {
+            throw InvalidTokenException.invalid("the session token is outdated; request new temporary credentials");
         }
-        // Earlier releases wrote only the access key or one subject.
-        String kind = claims.getStringClaim(SUBJECT_KIND);
-        if (kind == null) {
-            return SignIn.ofKeyId(claims.getStringClaim(ACCESS_KEY), List.of());
-        }
-        Subject subject = new Subject(Subject.Kind.valueOf(kind), claims.getStringClaim(SUBJECT_NAME));
-        return new SignIn(
-                subject.kind() == Subject.Kind.GROUP ? "" : subject.name(), "", "", List.of(subject), "", List.of());
+        return Wire.JSON.convertValue(claims.getClaim(SIGN_IN), SignIn.class);
     }
 
     private Principal principal(SignIn signIn, String user, String accessKeyId) throws InvalidTokenException {
