@@ -79,14 +79,6 @@ final class GatewayDocuments {
                 .toList();
     }
 
-    /** Whether a service mesh has answered a policy, which it then applies to the clients inside of Kubernetes too. */
-    static boolean isAppliedByMesh(JsonNode policy) {
-        return policy.at("/status/ancestors")
-                .valueStream()
-                .anyMatch(ancestor -> List.of("Service", "Mesh")
-                        .contains(ancestor.at("/ancestorRef/kind").asText()));
-    }
-
     private static boolean overlap(String one, String other) {
         return one.equals(other) || covers(one, other) || covers(other, one);
     }
@@ -100,11 +92,7 @@ final class GatewayDocuments {
      *
      * @param refusal present if a listener has refused the object, and none has accepted it
      */
-    record Answer(boolean isAccepted, Optional<String> refusal) {
-        boolean isAwaited() {
-            return !isAccepted && refusal.isEmpty();
-        }
-    }
+    record Answer(boolean isAccepted, Optional<String> refusal) {}
 
     /**
      * Reads the answer of one Gateway to an HTTPRoute or a BackendTLSPolicy. Other Gateways and service meshes write to the same status.

@@ -35,7 +35,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -45,14 +44,7 @@ import org.jspecify.annotations.NullMarked;
  * each needless object only once, so a cluster without outside access costs no further requests.
  *
  * <p>Routes have their own Service, because a service mesh applies a TLS policy to every client of its Service, and would wrap their TLS in
- * its own. A policy of an earlier release stays on the Service of the clients, where the user's own routes may rely on it, unless a mesh has
- * answered it or the user deletes it. Routes then move in three steps, so that the Service of a route always has the policy:
- *
- * <ol>
- *   <li>The policy names both Services.
- *   <li>The routes name the new Service.
- *   <li>When the Gateway has accepted them, the policy drops the former Service.
- * </ol>
+ * its own. A stored policy that names the Service of the clients stays as it is, because the user's own routes may rely on it.
  */
 @NullMarked
 public final class OutsideAccess {
@@ -203,15 +195,15 @@ public final class OutsideAccess {
                 return;
             }
             JsonNode gateway = json(found);
-            List<String> targets = choosePolicyTargets(gateway);
+            List<String> present = GatewayDocuments.services(read(Piece.POLICY));
+            List<String> targets =
+                    present.contains(Names.apiService(cluster)) ? present : List.of(Names.routesService(cluster));
             if (targets.contains(Names.routesService(cluster))) {
                 keep(Piece.SERVICE, Map.of());
             }
             // Without the policy, the proxy would send the requests of a route as plain text.
             JsonNode policy = keep(Piece.POLICY, objects.policySpec(targets));
-            boolean isMoveUnprepared =
-                    targets.size() > 1 && !GatewayDocuments.services(policy).contains(Names.routesService(cluster));
-            String service = targets.get(isMoveUnprepared ? 0 : targets.size() - 1);
+            String service = targets.get(targets.size() - 1);
             if (named.host() != null) {
                 int port = cluster.getSpec().api().service().port();
                 restUrl = keepRoute(Piece.REST_ROUTE, named, gateway, List.of(named.host()), service, port);
@@ -226,26 +218,6 @@ public final class OutsideAccess {
                 restUrl = Optional.empty();
                 s3Url = Optional.empty();
             }
-        }
-
-        /** Returns one Service, or the former and the new one while the routes move. */
-        private List<String> choosePolicyTargets(JsonNode gateway) {
-            String former = Names.apiService(cluster);
-            JsonNode policy = read(Piece.POLICY);
-            List<String> present = GatewayDocuments.services(policy);
-            if (present.equals(List.of(former)) && !GatewayDocuments.isAppliedByMesh(policy)) {
-                return present;
-            }
-            boolean isFormerInUse = Stream.of(Piece.REST_ROUTE, Piece.S3_ROUTE)
-                    .map(this::read)
-                    .filter(route -> !route.isMissingNode())
-                    .anyMatch(route -> GatewayDocuments.services(route).contains(former)
-                            || (present.contains(former)
-                                    && GatewayDocuments.answer(route, gateway, any -> true)
-                                            .isAwaited()));
-            return isFormerInUse
-                    ? List.of(former, Names.routesService(cluster))
-                    : List.of(Names.routesService(cluster));
         }
 
         private String title(ApiGateway named) {

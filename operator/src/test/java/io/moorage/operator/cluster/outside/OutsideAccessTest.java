@@ -29,7 +29,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** deploy/e2e/outside.sh sends requests through a real proxy. This test has the answers that the proxy rarely gives. */
 @NullMarked
@@ -227,9 +226,8 @@ class OutsideAccessTest {
                 .isEqualTo(counts);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void routesOfAnEarlierReleaseMoveOnlyForAMeshOrOnRequest(boolean hasMesh) {
+    @Test
+    void routesStayOnTheServiceOfTheClientsUntilTheyAreRemoved() {
         defineTypes();
         createGateway("{name: tls, protocol: HTTPS}");
         String api = "gateway: {name: edge, s3Host: s3.example.org}";
@@ -241,16 +239,7 @@ class OutsideAccessTest {
         assertServices(api, "main-api", "main-api");
         assertThat(existing()).doesNotContain(Piece.SERVICE);
 
-        if (hasMesh) {
-            answer(Piece.POLICY, "ancestors", "True", "kind: Service, name: main-api");
-        } else {
-            resource(Piece.POLICY).delete();
-        }
-        assertServices(api, "main-api", "main-api", "main-routes");
-        assertThat(existing()).contains(Piece.SERVICE);
-        assertServices(api, "main-routes", "main-api", "main-routes");
-        assertServices(api, "main-routes", "main-api", "main-routes");
-        answer(Piece.S3_ROUTE, "parents", "True");
+        round("");
         assertServices(api, "main-routes", "main-routes");
     }
 
