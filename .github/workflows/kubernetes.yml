@@ -12,7 +12,7 @@ concurrency:
   cancel-in-progress: true
 env:
   # The commit of the last release, from which the scenario "upgrade" starts.
-  FORMER: 34073fa33093791875f04728d146a0ae77b43ff0
+  FORMER: fb9362f762fd3d7d4aade342c33ebfe6722b686a
 jobs:
   list:
     runs-on: ubuntu-24.04

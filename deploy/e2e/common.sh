@@ -343,7 +343,7 @@ install_former() { # MORE-HELM-ARGUMENTS...
     others=$(kubectl get storageclusters --all-namespaces --output 'jsonpath={.items[*].metadata.namespace}')
     [ -z "$others" ] || skip "the definitions of the earlier release would drop newer fields from the clusters in: $others"
   fi
-  image=$E2E_FORMER_IMAGE chart=${E2E_FORMER_CHART:-$chart} install "$@"
+  image=$E2E_FORMER_IMAGE chart=$E2E_FORMER_CHART install "$@"
 }
 
 # --- faults -------------------------------------------------------------------------------------------------------------------

@@ -3,8 +3,6 @@
 # The cold store is a bucket of the same cluster.
 #
 # common.sh has more settings.
-#   E2E_FORMER_IMAGE   an earlier release, with which the first files are written; none
-#   E2E_FORMER_CHART   its chart; that of this checkout
 # Needs: helm jq
 # Minutes: 90
 set -euo pipefail
@@ -31,7 +29,7 @@ make_tree() { # WORD: is in all names and contents. Each content occurs twice
 
 step "store plain files"
 create_namespaces
-if [ -n "${E2E_FORMER_IMAGE:-}" ]; then pull=$other_pull; install_former --set operator.replicas=1; else install --set operator.replicas=1; fi
+install --set operator.replicas=1
 cluster | k apply --filename - >/dev/null
 create_volume photos "compression: None"
 recovered
@@ -39,12 +37,6 @@ k rollout status deployment/main-api --timeout "${patience}s" >/dev/null
 start_client
 make_tree harmless
 client put photos /work/harmless tree/ /work/ledger
-if [ -n "${E2E_FORMER_IMAGE:-}" ]; then
-  uids main >"$work/before"
-  install --set operator.replicas=1
-  wait_for 600 "all nodes are updated" all_new
-  recovered
-fi
 [ "$(files_with harmless)" -gt 0 ] || die "the search does not find plain text"
 
 step "compress and deduplicate them"

@@ -2,8 +2,6 @@
 # What the operator does for S3, on a real Kubernetes: an imported access key, the default key for SSE-S3, and spec.api.s3.
 #
 # common.sh has more settings.
-#   E2E_FORMER_IMAGE   an earlier release, from which the cluster is updated first; none
-#   E2E_FORMER_CHART   its chart; that of this checkout
 # Needs: helm jq
 # Smoke: yes
 set -euo pipefail
@@ -23,7 +21,7 @@ await_api() {
 
 step "store large files"
 create_namespaces
-if [ -n "${E2E_FORMER_IMAGE:-}" ]; then pull=$other_pull; install_former --set operator.replicas=1; else install --set operator.replicas=1; fi
+install --set operator.replicas=1
 cluster | k apply --filename - >/dev/null
 volume photos Retain | k apply --filename - >/dev/null
 await_api
@@ -31,15 +29,6 @@ start_client
 in_client 'mkdir /work/bulk; head -c 33554432 /dev/urandom >/work/bulk/large'
 client put photos /work/bulk bulk/ /work/ledger
 start_load
-if [ -n "${E2E_FORMER_IMAGE:-}" ]; then
-  step "update while they are read"
-  during update
-  uids main >"$work/before"
-  install --set operator.replicas=1
-  is_updated() { verify && all_new; }
-  wait_for 600 "all nodes are updated" is_updated
-  await_api
-fi
 
 step "kill all storage nodes at once"
 during all-killed
