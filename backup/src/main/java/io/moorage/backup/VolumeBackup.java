@@ -356,7 +356,7 @@ public final class VolumeBackup implements VolumeCopy {
         try {
             contents = store.batches().read(keys, asOf);
         } catch (MoorageException e) {
-            // The node is of an earlier build, or one file is damaged. Single reads retry, and name the file.
+            // One file may be damaged. Single reads retry, and name the file.
             return Map.of();
         }
         // Only the answer tells which files the call has read. The others are paid when they are copied singly.

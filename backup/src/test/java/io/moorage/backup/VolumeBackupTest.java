@@ -217,12 +217,12 @@ class VolumeBackupTest {
         }
     }
 
-    /** Counts the calls of the volume by method. @param knowsBatches false: as a node of an earlier build */
-    private VolumeStore counting(Map<String, Integer> calls, boolean knowsBatches) {
+    /** Counts the calls of the volume by method. @param readsBatches false: as if one file of each batch were damaged */
+    private VolumeStore counting(Map<String, Integer> calls, boolean readsBatches) {
         return Reflection.newProxy(VolumeStore.class, (proxy, method, arguments) -> {
             calls.merge(method.getName(), 1, Integer::sum);
-            if (!knowsBatches && method.getName().equals("batches")) {
-                throw new MoorageException(ErrorCode.ERROR_CODE_INVALID_ARGUMENT, "unknown call");
+            if (!readsBatches && method.getName().equals("batches")) {
+                throw new MoorageException(ErrorCode.ERROR_CODE_CORRUPT, "a file is damaged");
             }
             return method.invoke(photos, arguments);
         });

@@ -33,7 +33,6 @@ import io.moorage.protocol.v1.Upkeep;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -49,8 +48,7 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
     private static final Logger LOG = LoggerFactory.getLogger(MoverCalls.class);
 
     /** What exists from the first assignment on. */
-    private record Connection(
-            @Nullable TlsIdentity identity, AssignedCluster cluster, WantedJobs wanted, ColdWork cold) {}
+    private record Connection(AssignedCluster cluster, WantedJobs wanted, ColdWork cold) {}
 
     private final @Nullable TlsIdentity identity;
     private final @Nullable Supplier<ClusterKeys> keys;
@@ -60,7 +58,6 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
     private final ByteBudget budget;
     private final MeterRegistry registry;
     private final InstantSource clock;
-    private volatile Map<String, String> formerRoleCertificate = Map.of();
     private @Nullable Connection connection;
 
     /** False before the first assignment, and after another mover has taken over. */
@@ -143,7 +140,6 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
     private synchronized JobList accept(MoverAssignment assignment) {
         ClusterAccess access = assignment.getAccess();
         Preconditions.checkArgument(access.getNodesCount() > 0, "the assignment names no storage node");
-        formerRoleCertificate = access.getFormerRoleCertificateMap();
         Connection present = connection == null ? connect(access) : connection;
         connection = present;
         AssignedCluster cluster = present.cluster;
@@ -176,15 +172,14 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
     }
 
     private Connection connect(ClusterAccess access) {
-        TlsIdentity forNodes = identity == null ? null : identity.overriddenBy(() -> formerRoleCertificate);
-        AssignedCluster cluster = AssignedCluster.connect(List.copyOf(access.getNodesList()), forNodes, stores, clock);
+        AssignedCluster cluster = AssignedCluster.connect(List.copyOf(access.getNodesList()), identity, stores, clock);
         if (keys != null) {
             cluster.useKeys(keys);
         }
         if (directory != null) {
             cluster.residesIn(directory);
         }
-        return new Connection(forNodes, cluster, new WantedJobs(cluster, runner), new ColdWork(cluster, runner));
+        return new Connection(cluster, new WantedJobs(cluster, runner), new ColdWork(cluster, runner));
     }
 
     private synchronized void resign(Connection present) {
@@ -241,7 +236,6 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
     public synchronized void close() {
         if (connection != null) {
             connection.cluster.close();
-            Optional.ofNullable(connection.identity).ifPresent(TlsIdentity::close);
         }
     }
 }

@@ -26,16 +26,12 @@ import io.moorage.testkit.TestCertificates;
 import io.moorage.testkit.TestControlPlane;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -149,20 +145,5 @@ class MoverTest {
                 .untilAsserted(() -> assertThatThrownBy(() -> former.list(true)).hasMessageContaining("was replaced"));
         assertThatThrownBy(() -> former.want(spec)).hasMessageContaining("no assignment");
         assertThat(next.want(spec).getKind()).isEqualTo("replication");
-    }
-
-    @Test
-    void handedCertificateReplacesTheOwnOneForAsLongAsItIsThere() throws Exception {
-        Path api = AUTHORITY.issue(directory, PeerRole.API);
-        Map<String, String> files = new ConcurrentHashMap<>();
-        for (String name : List.of("tls.crt", "tls.key", "ca.crt")) {
-            files.put(name, Files.readString(api.resolve(name)));
-        }
-        TlsIdentity identity = closedLater(identity(PeerRole.MOVER).overriddenBy(() -> files));
-        Callable<Optional<PeerRole>> role = () -> PeerRole.of(identity.keyManager()
-                .getCertificateChain(identity.keyManager().chooseClientAlias(new String[] {"EC"}, null, null))[0]);
-        assertThat(role.call()).contains(PeerRole.API);
-        files.clear();
-        await().atMost(Duration.ofMinutes(1)).until(role, Optional.of(PeerRole.MOVER)::equals);
     }
 }

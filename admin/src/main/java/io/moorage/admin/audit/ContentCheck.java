@@ -21,7 +21,6 @@ import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
-import io.moorage.protocol.v1.FindMissingResponse;
 import io.moorage.protocol.v1.ListExtentsResponse;
 import io.moorage.protocol.v1.ListVolumesRequest;
 import io.moorage.protocol.v1.Member;
@@ -214,13 +213,10 @@ public record ContentCheck(
                 continue;
             }
             try {
-                FindMissingResponse answer = client.extents().verify(member, id, holder.owner(), extents);
-                if (answer.getVerified()) {
-                    bad.addAll(answer.getExtentsList());
-                    readers++;
-                } else {
-                    skipped.add(node + " runs an earlier release");
-                }
+                bad.addAll(client.extents()
+                        .verify(member, id, holder.owner(), extents)
+                        .getExtentsList());
+                readers++;
             } catch (MoorageException e) {
                 if (reportsNoReplica(client.directory(), id, member)) {
                     ofStoppedReplicas += extents.size();

@@ -167,7 +167,7 @@ final class KeyTransfer {
         if (!successor.equals(key) && inBase(key).isPresent()) {
             candidates.add(successor);
         }
-        Optional<Entry> entry = candidates.isEmpty() || !target.knowsUnsent() ? Optional.empty() : find(key);
+        Optional<Entry> entry = candidates.isEmpty() ? Optional.empty() : find(key);
         String damaged = entry.isEmpty() ? key : firstDamaged(candidates).orElse(key);
         if (damaged.equals(key)) {
             return Optional.empty();
@@ -257,10 +257,7 @@ final class KeyTransfer {
             MoorageException unreadable = reader.failure;
             if (unreadable != null) {
                 listDamaged(key, reader.failedOffset, unreadable);
-            } else if (isStuck
-                    && target.knowsUnsent()
-                    && !Thread.currentThread().isInterrupted()
-                    && isOutdated(entry)) {
+            } else if (isStuck && !Thread.currentThread().isInterrupted() && isOutdated(entry)) {
                 target.abandon(entry);
                 list(refused(key, e), 0);
             } else {
@@ -320,10 +317,6 @@ final class KeyTransfer {
     /** The version is that of a damaged file, and otherwise 0. */
     private void list(UnsentKey key, long version) throws IOException {
         failed.add(key.getKey());
-        if (!target.knowsUnsent()) {
-            throw new IOException(
-                    UnsentKeys.describe(key) + "; upgrade the other site, so that the other files are sent meanwhile");
-        }
         if (unsent.add(key) || key.getCause() == Cause.CAUSE_SKIPPED) {
             return;
         }

@@ -56,11 +56,6 @@ public interface ReplicationTarget extends AutoCloseable {
         advance(session, round);
     }
 
-    /** Whether the target may commit a checkpoint with unsent keys. Valid after {@link #greet}. */
-    default boolean knowsUnsent() {
-        return true;
-    }
-
     /** Whether the target is a standby that is too old to keep the times and exact locks of entries. Valid after {@link #greet}. */
     default boolean losesOriginals() {
         return false;

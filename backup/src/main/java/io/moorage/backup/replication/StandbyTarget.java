@@ -36,12 +36,8 @@ public final class StandbyTarget implements ReplicationTarget {
     private final Pace pace;
 
     /** From the greeting, with which each round begins. */
-    private volatile boolean knowsKeyNames;
-
-    private volatile boolean knowsPosixFields;
-    private volatile boolean knowsHardLinks;
-    private volatile boolean knowsUnsent;
     private volatile boolean losesOriginals;
+
     private boolean refusesBase;
 
     public StandbyTarget(Transport transport) {
@@ -56,10 +52,10 @@ public final class StandbyTarget implements ReplicationTarget {
     @Override
     public ReplicationState greet(ReplicationState sender) throws IOException {
         StandbyResponse response = call(StandbyRequest.newBuilder().setGreet(sender));
-        knowsKeyNames = response.getKnowsKeyNames();
-        knowsPosixFields = response.getKnowsPosixFields();
-        knowsHardLinks = response.getKnowsHardLinks();
-        knowsUnsent = response.getKnowsUnsent();
+        // This is the newest flag that every supported release sets. An older standby would store an untrue copy.
+        if (!response.getKnowsUnsent()) {
+            throw new IOException("the standby runs a release that is no longer supported; upgrade that site");
+        }
         losesOriginals = !response.getKeepsOriginals();
         refusesBase = response.getRefusesBase();
         return response.getState();
@@ -68,11 +64,6 @@ public final class StandbyTarget implements ReplicationTarget {
     @Override
     public ReplicationState begin(BeginRound begin) throws IOException {
         return call(StandbyRequest.newBuilder().setBegin(begin)).getState();
-    }
-
-    @Override
-    public boolean knowsUnsent() {
-        return knowsUnsent;
     }
 
     @Override
@@ -91,17 +82,6 @@ public final class StandbyTarget implements ReplicationTarget {
         Entry entry = reader.entry().toBuilder().clearExtents().build();
         long size = entry.getSize();
         String keyName = EntryEncryption.keyName(entry.getAttributesList());
-        if (!keyName.isEmpty() && !knowsKeyNames) {
-            throw new IOException(
-                    "it has SSE-S3 or SSE-KMS, and the standby would store it unencrypted; upgrade that site");
-        }
-        if (entry.hasPosix()) {
-            checkKnowsPosixFields();
-        }
-        if (entry.getPosix().hasLinks() && !knowsHardLinks) {
-            throw new IOException(
-                    "it has hard links, which the standby would turn into separate files; upgrade that site");
-        }
         if (size > 0 && shared.length() == size) {
             call(request(session).setPut(entry).setContent(fromBase(session, shared)));
         } else if (shared.length() < MIN_SHARED_BYTES && size <= ReplicationTarget.partBytes(size)) {
@@ -125,16 +105,8 @@ public final class StandbyTarget implements ReplicationTarget {
         }
     }
 
-    private void checkKnowsPosixFields() throws IOException {
-        if (!knowsPosixFields) {
-            throw new IOException(
-                    "the standby would lose its mode, owner and type, because it knows no mountable volumes; upgrade that site");
-        }
-    }
-
     @Override
     public void putRoot(ReplicationState session, PosixFields fields) throws IOException {
-        checkKnowsPosixFields();
         call(request(session).setPutRoot(fields));
     }
 

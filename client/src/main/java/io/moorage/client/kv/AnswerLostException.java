@@ -47,7 +47,7 @@ public final class AnswerLostException extends MoorageException {
                 writes(result.getTransact().getSucceeded() ? transact.getSuccessList() : transact.getOtherwiseList()));
     }
 
-    /** A node that has restarted, or is of an earlier release, does not say what it has left out. So every gap counts. */
+    /** A node that has restarted does not say what it has left out. So every gap counts. */
     private static boolean isAbridged(Result result) {
         return result.getReplayed()
                 && !result.getWhole()

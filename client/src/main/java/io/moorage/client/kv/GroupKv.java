@@ -154,13 +154,7 @@ public record GroupKv(
                             .toList(),
                     page.getTruncated());
         }
-        if (page.getEntriesCount() == 0) {
-            return new KvPage(page.getKeyValuesList(), page.getTruncated());
-        }
-        // A node of an earlier release has listed only the keys. It reads values in a transaction, which costs a log
-        // entry.
-        KvResult result = one(KvOperations.range(prefix, startAfter, limit, false), call);
-        return new KvPage(result.getEntriesList(), result.getTruncated());
+        return new KvPage(page.getKeyValuesList(), page.getTruncated());
     }
 
     /** Reads the values of an earlier state one by one, also those in extent files. The page may get shorter. */

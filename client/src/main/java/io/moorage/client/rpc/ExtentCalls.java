@@ -136,7 +136,7 @@ public final class ExtentCalls {
                 .setPlace(place)
                 .setResumeAt(resumeAt)
                 .build();
-        // A node of a former release lists all places.
+        // Nodes before store format 17 list all places. A release that reached the wrong place could free live bytes.
         return onLeader(group, stub -> stub.listReleases(request)).getReleasesList().stream()
                 .filter(release -> release.getGroupId().equals(place))
                 .toList();
@@ -205,23 +205,21 @@ public final class ExtentCalls {
 
     /** Compares references and counts of a volume in the state of a member, and waits for the result. */
     public CheckReferencesResponse checkReferences(Member member, GroupId group, long volume, long minVersion) {
-        return pollCheck(member, group, volume, minVersion, 0, false);
+        return pollCheck(member, group, volume, minVersion, 0);
     }
 
     /**
      * Starts or continues a check of references; see {@link CheckReferencesRequest#getCheckId}.
-     *
-     * @param isRunning whether the member has reported progress. Members of earlier releases answer only at the end
      */
     public CheckReferencesResponse pollCheck(
-            Member member, GroupId group, long volume, long minVersion, long checkId, boolean isRunning) {
+            Member member, GroupId group, long volume, long minVersion, long checkId) {
         CheckReferencesRequest request = CheckReferencesRequest.newBuilder()
                 .setCheckId(checkId)
                 .setMinVersion(minVersion)
                 .setGroupId(group.toBytes())
                 .setVolumeId(volume)
                 .build();
-        return call(member, isRunning ? TIMEOUT_SECONDS : CHECK_TIMEOUT_SECONDS, stub -> stub.checkReferences(request));
+        return call(member, checkId == 0 ? CHECK_TIMEOUT_SECONDS : TIMEOUT_SECONDS, stub -> stub.checkReferences(request));
     }
 
     /** Returns those of the extents of which a member has no good copy. */
@@ -231,24 +229,24 @@ public final class ExtentCalls {
 
     /** Returns those of the extents of which a member has no good copy of at least this age. */
     public List<Extent> missing(Member member, ByteString group, long volume, List<Extent> extents, Duration minAge) {
-        FindMissingRequest request = FindMissingRequest.newBuilder()
+        FindMissingRequest request = missingRequest(group, volume, extents)
                 .setMinAgeMs(minAge.toMillis())
-                .setGroupId(group)
-                .setVolumeId(volume)
-                .addAllExtents(extents)
                 .build();
         return call(member, TIMEOUT_SECONDS, stub -> stub.findMissing(request)).getExtentsList();
     }
 
     /** Makes a member read its copies or shards of extents, and returns the damaged and missing ones. */
     public FindMissingResponse verify(Member member, GroupId group, long volume, List<Extent> extents) {
-        FindMissingRequest request = FindMissingRequest.newBuilder()
-                .setVerify(true)
-                .setGroupId(group.toBytes())
-                .setVolumeId(volume)
-                .addAllExtents(extents)
-                .build();
+        FindMissingRequest request =
+                missingRequest(group.toBytes(), volume, extents).setVerify(true).build();
         return call(member, TIMEOUT_SECONDS, stub -> stub.findMissing(request));
+    }
+
+    public static FindMissingRequest.Builder missingRequest(ByteString group, long volume, List<Extent> extents) {
+        return FindMissingRequest.newBuilder()
+                .setGroupId(group)
+                .setVolumeId(volume)
+                .addAllExtents(extents);
     }
 
     /** Asks a member of a volume's home group for entries whose extents it lacks, or that are in the places which the request names. */

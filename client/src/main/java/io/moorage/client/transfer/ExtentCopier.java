@@ -6,13 +6,13 @@ import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.rpc.ExtentCalls;
 import io.moorage.client.rpc.NodeChannels;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.DiscardExtentsRequest;
 import io.moorage.protocol.v1.Extent;
 import io.moorage.protocol.v1.ExtentServiceGrpc;
-import io.moorage.protocol.v1.FindMissingRequest;
 import io.moorage.protocol.v1.FinishExtent;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.OpenExtent;
@@ -75,14 +75,8 @@ final class ExtentCopier {
 
     /** A replica may have the extent although its acknowledgement was lost. */
     private boolean has(Member member, Extent extent) {
-        return stub(member)
-                        .findMissing(FindMissingRequest.newBuilder()
-                                .setGroupId(place.group().toBytes())
-                                .setVolumeId(place.id())
-                                .addExtents(extent)
-                                .build())
-                        .getExtentsCount()
-                == 0;
+        var request = ExtentCalls.missingRequest(place.group().toBytes(), place.id(), List.of(extent));
+        return stub(member).findMissing(request.build()).getExtentsCount() == 0;
     }
 
     private void write(

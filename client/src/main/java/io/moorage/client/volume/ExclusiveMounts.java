@@ -61,7 +61,7 @@ public final class ExclusiveMounts {
         this.options = options;
     }
 
-    /** Returns the sessions of the volume's exclusive mounts, oldest first. A node of an earlier release fails with INVALID_ARGUMENT. */
+    /** Returns the sessions of the volume's exclusive mounts, oldest first. */
     public List<Lease> list() {
         ReadTreeRequest.Builder request =
                 ReadTreeRequest.newBuilder().setVolumeId(volume.id()).setExclusions(true);
@@ -72,18 +72,10 @@ public final class ExclusiveMounts {
 
     /** Returns an exclusive mount that holds keys with a prefix. It lets work fail before it begins; the group checks each change anyway. */
     public Optional<Lease> findHolder(String prefix) {
-        try {
-            return list().stream()
-                    .filter(session -> prefix.startsWith(session.getExclusion().getRoot())
-                            || session.getExclusion().getRoot().startsWith(prefix))
-                    .findFirst();
-        } catch (MoorageException e) {
-            if (e.code() != ErrorCode.ERROR_CODE_INVALID_ARGUMENT) {
-                throw e;
-            }
-            // A group with a node of an earlier release has no exclusive mounts.
-            return Optional.empty();
-        }
+        return list().stream()
+                .filter(session -> prefix.startsWith(session.getExclusion().getRoot())
+                        || session.getExclusion().getRoot().startsWith(prefix))
+                .findFirst();
     }
 
     /** Ends the session of an exclusive mount, which loses the changes that it has not sent. Fails with NOT_FOUND. */

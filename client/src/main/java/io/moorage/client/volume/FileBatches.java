@@ -42,7 +42,6 @@ public final class FileBatches {
      * Reads the contents that the home group stores inline, up to about 1 MiB in all. Open the other files one by one.
      *
      * @param keys at most 1000
-     * @throws MoorageException INVALID_ARGUMENT also if the node is of an earlier build
      */
     public Map<String, ByteString> read(List<String> keys, CallOptions call) {
         VolumeRef volume = store.volume();

@@ -2,15 +2,11 @@ package io.moorage.client.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeRef;
-import io.moorage.client.kv.GroupKv;
-import io.moorage.client.kv.Kv;
-import io.moorage.client.kv.KvOperations;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AnswerBatch;
@@ -21,10 +17,7 @@ import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.DescribeRequest;
 import io.moorage.protocol.v1.DescribeResponse;
-import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
-import io.moorage.protocol.v1.KeyValue;
-import io.moorage.protocol.v1.ListResponse;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.NodeServiceGrpc;
@@ -53,10 +46,6 @@ class GroupCallsTest {
     /** Less than an attempt may last, so that a call that stays with a leader that hangs fails. */
     private static final CallOptions OPTIONS = CallOptions.DEFAULT.withDeadline(Duration.ofMillis(4500));
 
-    private static final KeyValue VALUE = KeyValue.newBuilder()
-            .setEntry(Entry.newBuilder().setKey("a/key"))
-            .setValue(ByteString.copyFromUtf8("value"))
-            .build();
 
     private final List<Node> nodes = new ArrayList<>();
     private final NodeChannels channels = new NodeChannels(null, 1);
@@ -139,19 +128,6 @@ class GroupCallsTest {
                             .getResultBuilder()
                             .getFailureBuilder()
                             .setMessage("over the quota");
-                } else if (command.hasTransact()) {
-                    answer.getSubmitBuilder()
-                            .getResultBuilder()
-                            .getTransactBuilder()
-                            .addResultsBuilder()
-                            .addEntries(VALUE)
-                            .setTruncated(true);
-                }
-            } else if (call.hasList()) {
-                // As a node of an earlier release, which does not know with_values.
-                ListResponse.Builder page = answer.getListBuilder();
-                if (VALUE.getEntry().getKey().startsWith(call.getList().getPrefix())) {
-                    page.addEntries(VALUE.getEntry());
                 }
             }
             return AnswerBatch.newBuilder().addAnswers(answer).build();
@@ -244,17 +220,6 @@ class GroupCallsTest {
         assertThat(nodes.get(0).commands)
                 .extracting(each -> each.getRequest().getSequence())
                 .containsExactly(1L, 2L, 1L, 3L, 2L);
-    }
-
-    @Test
-    void rangeGetsItsValuesFromANodeOfAnEarlierReleaseByATransaction() {
-        Kv kv = new GroupKv(new VolumeRef("v", GROUP, 1, Consistency.CONSISTENCY_QUORUM), calls, null, null, null);
-        assertThat(kv.range("b/", "", 5, false, OPTIONS)).isEqualTo(new Kv.KvPage(List.of(), false));
-        assertThat(nodes.get(0).commands).isEmpty();
-        assertThat(kv.range("a/", "a/b", 5, false, OPTIONS)).isEqualTo(new Kv.KvPage(List.of(VALUE), true));
-        assertThat(nodes.get(0).commands)
-                .flatExtracting(command -> command.getTransact().getSuccessList())
-                .containsExactly(KvOperations.range("a/", "a/b", 5, false));
     }
 
     @Test

@@ -154,8 +154,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
         this.events = events;
         this.groupTasks = groupTasks;
         this.groupManager = new GroupManager(memories, groupTasks, events);
-        this.mover = new MoverSupervision(
-                memories, movers, cluster -> certificates.apiRoleCertificate(cluster, kubernetes), events, clock);
+        this.mover = new MoverSupervision(memories, movers, events, clock);
         this.keyTasks = new KeyTasks(memories, kubernetes, mover::eraseColdObjects, events, clock);
         this.deletedVolumes = deletedVolumes;
         this.scrubs = new ScrubSchedule(events);

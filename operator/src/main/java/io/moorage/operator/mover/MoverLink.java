@@ -12,7 +12,6 @@ import io.moorage.protocol.v1.JobStatus;
 import io.moorage.protocol.v1.MoverAssignment;
 import io.moorage.protocol.v1.Upkeep;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -30,7 +29,6 @@ final class MoverLink implements AutoCloseable {
     private final MoverClient client;
     private volatile @Nullable Failure failure;
     private volatile @Nullable Stopwatch sinceAssignment;
-    private volatile Map<String, String> formerRoleCertificate = Map.of();
 
     MoverLink(MoverClient client) {
         this.client = client;
@@ -40,10 +38,6 @@ final class MoverLink implements AutoCloseable {
         return client.address();
     }
 
-    void setFormerRoleCertificate(Map<String, String> files) {
-        formerRoleCertificate = files;
-    }
-
     /** Whether the mover has got an assignment from this process within a time. */
     boolean isAssignedWithin(Duration time) {
         Stopwatch since = sinceAssignment;
@@ -51,9 +45,8 @@ final class MoverLink implements AutoCloseable {
     }
 
     JobList assign(ClusterAccess access, Optional<Upkeep> upkeep) {
-        MoverAssignment.Builder assignment = MoverAssignment.newBuilder()
-                .setAccess(access.toBuilder().putAllFormerRoleCertificate(formerRoleCertificate))
-                .addAllOperatorTasks(TaskRunner.OF_JVM.list());
+        MoverAssignment.Builder assignment =
+                MoverAssignment.newBuilder().setAccess(access).addAllOperatorTasks(TaskRunner.OF_JVM.list());
         upkeep.ifPresent(assignment::setUpkeep);
         JobList jobs = call(() -> client.assign(assignment.build()));
         sinceAssignment = Stopwatch.createStarted();

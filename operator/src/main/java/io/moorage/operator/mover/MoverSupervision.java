@@ -26,10 +26,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -55,9 +53,6 @@ public final class MoverSupervision {
     private static final class State {
         volatile @Nullable Answer answer;
         volatile @Nullable Silence silence;
-
-        /** Whether a storage node refuses the role of movers. It stays as it is while some nodes do not answer. */
-        volatile boolean hasFormerNodes;
     }
 
     /**
@@ -70,21 +65,14 @@ public final class MoverSupervision {
             ClusterSnapshot snapshot, String moverAddress, List<Volume> volumes, boolean settled, boolean updating) {}
 
     private final Movers movers;
-    private final Function<StorageCluster, Map<String, String>> formerRoleCertificates;
     private final EventRecorder events;
     private final InstantSource clock;
 
     private final Part<State> states;
 
-    public MoverSupervision(
-            ClusterMemories memories,
-            Movers movers,
-            Function<StorageCluster, Map<String, String>> formerRoleCertificates,
-            EventRecorder events,
-            InstantSource clock) {
+    public MoverSupervision(ClusterMemories memories, Movers movers, EventRecorder events, InstantSource clock) {
         this.states = memories.newPart();
         this.movers = movers;
-        this.formerRoleCertificates = formerRoleCertificates;
         this.events = events;
         this.clock = clock;
     }
@@ -97,21 +85,13 @@ public final class MoverSupervision {
     public Runnable assignment(StorageCluster cluster, Observed observed, Runnable onNews) {
         State state = state(cluster);
         return () -> {
-            boolean isRefused = observed.snapshot.nodes().stream()
-                    .flatMap(node -> node.info().stream())
-                    .anyMatch(info -> !info.getAcceptsMover());
-            state.hasFormerNodes = isRefused || (state.hasFormerNodes && !observed.snapshot.isComplete());
             Upkeep upkeep = UpkeepWishes.of(cluster, observed.volumes, observed.snapshot, clock.instant())
                     .setSettled(observed.settled)
                     .setUpdating(observed.updating)
                     .build();
             Optional<JobList> former = Optional.ofNullable(state.answer).map(Answer::jobs);
             try {
-                JobList jobs = movers.assign(
-                        cluster,
-                        observed.moverAddress,
-                        upkeep,
-                        state.hasFormerNodes ? formerRoleCertificates.apply(cluster) : Map.of());
+                JobList jobs = movers.assign(cluster, observed.moverAddress, upkeep);
                 state.answer = new Answer(jobs, cluster.getSpec().coldStores());
                 state.silence = null;
                 recordMigrations(jobs, former, observed.volumes);

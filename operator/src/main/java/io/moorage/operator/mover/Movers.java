@@ -230,17 +230,12 @@ public final class Movers {
         }
     }
 
-    /**
-     * Tells a mover about its cluster, cancels the jobs that no resource wants, and returns the jobs.
-     *
-     * @param formerRoleCertificate see ClusterAccess in mover.proto
-     */
-    JobList assign(StorageCluster cluster, String address, Upkeep upkeep, Map<String, String> formerRoleCertificate) {
+    /** Tells a mover about its cluster, cancels the jobs that no resource wants, and returns the jobs. */
+    JobList assign(StorageCluster cluster, String address, Upkeep upkeep) {
         MoverLink link = links.get(cluster, () -> connect(cluster, address));
         if (!link.address().equals(address)) {
             link = links.replace(cluster, () -> connect(cluster, address));
         }
-        link.setFormerRoleCertificate(formerRoleCertificate);
         JobList jobs = link.assign(access.of(cluster), Optional.of(upkeep));
         boolean hasTakenOver = sinceFirstAssignment
                         .get(cluster, Stopwatch::createStarted)

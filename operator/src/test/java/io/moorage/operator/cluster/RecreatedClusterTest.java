@@ -26,12 +26,12 @@ import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.operator.volume.DeletedVolumes;
 import io.moorage.operator.volume.VolumeCatalogs;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.tls.TlsIdentity;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
@@ -94,7 +94,7 @@ class RecreatedClusterTest {
         rounds.step(former);
         await().atMost(PATIENCE).until(tasks::isIdle);
         MoorageClient formerClient = clients.get(former, kubernetes.client());
-        Map<String, String> formerCertificate = certificates.apiRoleCertificate(former, kubernetes.client());
+        TlsIdentity formerIdentity = certificates.identity(former, kubernetes.client());
         // The ids of groups follow from the name of their cluster.
         GroupId group = GroupId.random();
         CompletableFuture<Void> formerTask = new CompletableFuture<>();
@@ -117,8 +117,7 @@ class RecreatedClusterTest {
         assertThat(closed).containsExactly("former");
         assertThat(plain.all()).isEmpty();
         assertThat(clients.get(present, kubernetes.client())).isNotSameAs(formerClient);
-        assertThat(certificates.apiRoleCertificate(present, kubernetes.client()))
-                .isNotEqualTo(formerCertificate);
+        assertThat(certificates.identity(present, kubernetes.client())).isNotSameAs(formerIdentity);
         // The mock server collects no garbage, so the new cluster still waits for the Secrets of its certificates.
         assertThat(metrics())
                 .contains("moorage_cluster_condition")

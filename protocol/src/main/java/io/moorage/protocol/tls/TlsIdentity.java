@@ -11,7 +11,6 @@ import io.moorage.protocol.tasks.RecurringTask;
 import io.moorage.protocol.tasks.TaskRunner;
 import io.moorage.protocol.tasks.TimeScale;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -26,7 +25,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
@@ -135,22 +133,6 @@ public final class TlsIdentity implements AutoCloseable {
         }
         identity.poller = TaskRunner.OF_JVM.add("reading certificates", POLL_PAUSE, identity::poll);
         return identity;
-    }
-
-    /**
-     * Returns an identity that presents another certificate while there is one, and else this one. The caller closes it.
-     *
-     * @param other returns the three files by name, or none
-     */
-    public TlsIdentity overriddenBy(Supplier<Map<String, String>> other) {
-        try {
-            return open(directory, name -> {
-                String text = other.get().get(name);
-                return text == null ? files.read(name) : text.getBytes(StandardCharsets.UTF_8);
-            });
-        } catch (ConfigException e) {
-            throw new IllegalArgumentException(e.getMessage(), e);
-        }
     }
 
     private void poll() throws ConfigException {

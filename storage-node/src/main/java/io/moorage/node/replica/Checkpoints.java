@@ -7,7 +7,6 @@ import io.moorage.protocol.v1.CheckpointFile;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.OpenCheckpointRequest;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,7 +17,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -104,7 +102,7 @@ public final class Checkpoints implements AutoCloseable {
             if (position.index() < request.getMinIndex()) {
                 throw ApplyWaiters.notApplied(request.getMinIndex(), position.index());
             }
-            List<CheckpointFile> files = describe(directory, !request.getOmitFileChecksums(), isAbandoned);
+            List<CheckpointFile> files = describe(directory, isAbandoned);
             LogHolds.Hold hold = replica.logHolds().begin(position.index(), nanoTime.getAsLong());
             Checkpoint checkpoint = new Checkpoint(id, directory, position, files, hold);
             open.put(id, checkpoint);
@@ -158,9 +156,7 @@ public final class Checkpoints implements AutoCloseable {
         DurableFiles.deleteTree(root);
     }
 
-    /** Only nodes of former releases need checksums, for which the whole state is read. */
-    private static List<CheckpointFile> describe(Path directory, boolean withChecksums, BooleanSupplier isAbandoned)
-            throws IOException {
+    private static List<CheckpointFile> describe(Path directory, BooleanSupplier isAbandoned) throws IOException {
         List<CheckpointFile> files = new ArrayList<>();
         try (var paths = Files.list(directory)) {
             for (Path path : paths.sorted().toList()) {
@@ -176,21 +172,9 @@ public final class Checkpoints implements AutoCloseable {
                 files.add(CheckpointFile.newBuilder()
                         .setName(name)
                         .setSize(Files.size(path))
-                        .setCrc32C(withChecksums ? checksum(path) : 0)
                         .build());
             }
         }
         return files;
-    }
-
-    private static int checksum(Path path) throws IOException {
-        CRC32C crc = new CRC32C();
-        byte[] buffer = new byte[256 * 1024];
-        try (InputStream in = Files.newInputStream(path)) {
-            for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
-                crc.update(buffer, 0, n);
-            }
-        }
-        return (int) crc.getValue();
     }
 }

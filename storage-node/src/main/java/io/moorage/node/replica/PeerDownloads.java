@@ -31,7 +31,6 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -152,12 +151,11 @@ final class PeerDownloads {
         if (name.contains("/") || name.startsWith(".")) {
             throw new IOException("checkpoint has a file with the forbidden name '" + name + "'");
         }
-        CRC32C crc = new CRC32C();
         try (FileChannel out =
                 FileChannel.open(directory.resolve(name), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
             for (int attempt = 1; out.size() < file.getSize(); attempt++) {
                 try {
-                    appendFrom(stub, checkpoint.getCheckpointId(), name, out, crc);
+                    appendFrom(stub, checkpoint.getCheckpointId(), name, out);
                 } catch (StatusRuntimeException e) {
                     if (attempt == ATTEMPTS_PER_FILE) {
                         throw e;
@@ -165,20 +163,15 @@ final class PeerDownloads {
                     LOG.info("resuming the copy of {} at byte {} after {}", name, out.size(), e.toString());
                 }
             }
-            if (out.size() != file.getSize()
-                    || (!checkpoint.getOmitsFileChecksums() && (int) crc.getValue() != file.getCrc32C())) {
-                throw new IOException("file " + name + " has a wrong size or checksum after copying");
+            if (out.size() != file.getSize()) {
+                throw new IOException("file " + name + " has a wrong size after copying");
             }
             out.force(true);
         }
     }
 
     private static void appendFrom(
-            ReplicaServiceGrpc.ReplicaServiceBlockingStub stub,
-            String checkpoint,
-            String name,
-            FileChannel out,
-            CRC32C crc)
+            ReplicaServiceGrpc.ReplicaServiceBlockingStub stub, String checkpoint, String name, FileChannel out)
             throws IOException {
         Iterator<CheckpointChunk> chunks = stub.withDeadlineAfter(10, TimeUnit.MINUTES)
                 .readCheckpointFile(ReadCheckpointFileRequest.newBuilder()
@@ -192,7 +185,6 @@ final class PeerDownloads {
                 throw new IOException("a chunk of " + name + " has a wrong checksum");
             }
             ByteBuffer data = chunk.getData().asReadOnlyByteBuffer();
-            crc.update(data.duplicate());
             while (data.hasRemaining()) {
                 out.write(data, out.size());
             }

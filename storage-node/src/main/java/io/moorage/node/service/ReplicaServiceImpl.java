@@ -94,7 +94,7 @@ public final class ReplicaServiceImpl extends ReplicaServiceGrpc.ReplicaServiceI
                     .setTerm(checkpoint.position().term())
                     .setIndex(checkpoint.position().index())
                     .addAllFiles(checkpoint.files())
-                    .setOmitsFileChecksums(request.getOmitFileChecksums())
+                    .setOmitsFileChecksums(true)
                     .build();
         });
     }

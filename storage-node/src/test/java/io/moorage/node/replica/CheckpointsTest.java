@@ -6,12 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
-import io.moorage.protocol.Crc32c;
-import io.moorage.protocol.v1.CheckpointFile;
 import io.moorage.protocol.v1.CommandBatch;
 import io.moorage.protocol.v1.OpenCheckpointRequest;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -49,18 +46,6 @@ class CheckpointsTest {
         replica.close();
         peers.close();
         rocks.close();
-    }
-
-    @Test
-    void onlyNodesOfFormerReleasesGetChecksumsOfFiles() throws IOException {
-        assertThat(create().files()).extracting(CheckpointFile::getCrc32C).containsOnly(0);
-        Checkpoints.Checkpoint former =
-                checkpoints.create(replica, OpenCheckpointRequest.getDefaultInstance(), () -> false);
-        assertThat(former.files()).isNotEmpty();
-        for (CheckpointFile file : former.files()) {
-            assertThat(file.getCrc32C())
-                    .isEqualTo(Crc32c.of(Files.readAllBytes(checkpoints.file(former.id(), file.getName()))));
-        }
     }
 
     @Test

@@ -296,7 +296,7 @@ class ClusterKeyFormsTest {
                         Credential.SECRET_ACCESS_KEY,
                         S3Fixture.alice().secret()));
         StandbyTarget earlierRelease = new StandbyTarget((request, body) ->
-                site.call(request, body).toBuilder().clearKnowsKeyNames().build());
+                site.call(request, body).toBuilder().clearKnowsUnsent().build());
         assertThatThrownBy(() -> new ReplicationSender(S3Fixture.client(), volume.volume())
                         .send(earlierRelease, new SendPolicy(false, 0)))
                 .hasMessageContaining("upgrade that site");

@@ -248,16 +248,6 @@ class SecondSiteTest {
     }
 
     @Test
-    void hardLinksWaitForAStandbyThatKnowsThem() throws Exception {
-        new TestTree(S3Fixture.client(), a).link("kept", "second");
-        StandbyTarget former = new StandbyTarget((request, body) -> connection(b).call(request, body).toBuilder()
-                .clearKnowsHardLinks()
-                .build());
-        assertThatThrownBy(() -> sender(a).send(former, ANY_LAG)).hasMessageContaining("hard links");
-        assertThat(b.stat("kept", CALL)).isEmpty();
-    }
-
-    @Test
     void resumesWithinAFileAndAfterALostCommit() throws Exception {
         put(a, "large", LARGE);
         losesRequest = request -> request.getPutPart() > 0;

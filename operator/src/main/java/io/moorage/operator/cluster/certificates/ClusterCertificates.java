@@ -127,17 +127,6 @@ public final class ClusterCertificates {
     }
 
     /**
-     * A certificate with the role of an API server, by which the mover calls storage nodes of a release that does not know its own role.
-     * It exists only in memory, and stays the same until its renewal is due or the CAs change.
-     *
-     * @return PEM texts by the names tls.crt, tls.key and ca.crt
-     * @throws IllegalStateException the cluster has no CA yet; try again soon
-     */
-    public Map<String, String> apiRoleCertificate(StorageCluster cluster, KubernetesClient kubernetes) {
-        return identities.apiRoleCertificate(cluster, kubernetes);
-    }
-
-    /**
      * Issues and renews what is due.
      *
      * @param pods of the cluster

@@ -35,13 +35,13 @@ final class OperatorIdentities {
     }
 
     /** The PEM texts of a certificate, its key and the trusted CAs, by their file names. */
-    private record MemoryCertificate(Map<String, String> files, CertificateAuthority issuer, Instant renewal) {
-        static MemoryCertificate issue(PeerRole role, StorageCluster cluster, AuthorityState state, Instant now) {
-            String uri = role.uri(
+    record MemoryCertificate(Map<String, String> files, CertificateAuthority issuer, Instant renewal) {
+        static MemoryCertificate issue(StorageCluster cluster, AuthorityState state, Instant now) {
+            String uri = PeerRole.OPERATOR.uri(
                     cluster.getMetadata().getName(), cluster.getMetadata().getNamespace());
             Issued issued = state.issuing()
                     .issue(
-                            role == PeerRole.OPERATOR ? "operator" : "mover",
+                            "operator",
                             List.of(new GeneralName(GeneralName.uniformResourceIdentifier, uri)),
                             LIFETIME,
                             now);
@@ -72,18 +72,13 @@ final class OperatorIdentities {
         }
     }
 
-    /** The certificates of one cluster, which are replaced in place. */
+    /** The certificate for one cluster, which is replaced in place. */
     private static final class MemoryIdentity {
-        private volatile AuthorityState state;
         private volatile MemoryCertificate own;
-        /** Null until the first use. */
-        private MemoryCertificate apiRole;
-
         private final TlsIdentity identity;
 
         MemoryIdentity(StorageCluster cluster, AuthorityState state, Instant now) {
-            this.state = state;
-            own = MemoryCertificate.issue(PeerRole.OPERATOR, cluster, state, now);
+            own = MemoryCertificate.issue(cluster, state, now);
             try {
                 identity = TlsIdentity.open(
                         "the operator's certificate for "
@@ -95,18 +90,9 @@ final class OperatorIdentities {
         }
 
         void update(StorageCluster cluster, AuthorityState current, Instant now) {
-            state = current;
             if (!own.isCurrent(current, now)) {
-                own = MemoryCertificate.issue(PeerRole.OPERATOR, cluster, current, now);
+                own = MemoryCertificate.issue(cluster, current, now);
             }
-        }
-
-        synchronized Map<String, String> apiRole(StorageCluster cluster, Instant now) {
-            AuthorityState current = state;
-            if (apiRole == null || !apiRole.isCurrent(current, now)) {
-                apiRole = MemoryCertificate.issue(PeerRole.API, cluster, current, now);
-            }
-            return apiRole.files();
         }
     }
 
@@ -121,17 +107,9 @@ final class OperatorIdentities {
      * @throws IllegalStateException the cluster has no CA yet; try again soon
      */
     TlsIdentity get(StorageCluster cluster, KubernetesClient kubernetes) {
-        return of(cluster, kubernetes).identity;
-    }
-
-    /** See {@link ClusterCertificates#apiRoleCertificate}. */
-    Map<String, String> apiRoleCertificate(StorageCluster cluster, KubernetesClient kubernetes) {
-        return of(cluster, kubernetes).apiRole(cluster, clock.instant());
-    }
-
-    private MemoryIdentity of(StorageCluster cluster, KubernetesClient kubernetes) {
         return identities.get(
-                cluster, () -> new MemoryIdentity(cluster, readState(cluster, kubernetes), clock.instant()));
+                        cluster, () -> new MemoryIdentity(cluster, readState(cluster, kubernetes), clock.instant()))
+                .identity;
     }
 
     private static AuthorityState readState(StorageCluster cluster, KubernetesClient kubernetes) {

@@ -2,12 +2,10 @@ package io.moorage.operator.cluster.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.moorage.crds.StorageCluster;
 import io.moorage.operator.cluster.SnapshotBuilder;
 import io.moorage.operator.cluster.certificates.AuthorityState.Step;
 import io.moorage.operator.cluster.certificates.CertificatePlan.Content;
 import io.moorage.operator.cluster.certificates.CertificatePlan.Request;
-import io.moorage.operator.common.ClusterMemories;
 import io.moorage.operator.common.Explanation;
 import io.moorage.protocol.errors.Reason;
 import io.moorage.protocol.tls.PeerRole;
@@ -138,17 +136,12 @@ class CertificatePlanTest {
     }
 
     @Test
-    void operatorRenewsItsOwnCertificatesWhenTheClockIsSetBack() throws Exception {
-        now = Instant.now();
-        StorageCluster cluster = SnapshotBuilder.cluster(3);
-        try (ClusterMemories memories = new ClusterMemories()) {
-            OperatorIdentities identities = new OperatorIdentities(memories, () -> now);
-            identities.update(cluster, round().state().orElseThrow(), now);
-            identities.apiRoleCertificate(cluster, null);
-            now = now.minus(Duration.ofDays(2));
-            String renewed = identities.apiRoleCertificate(cluster, null).get("tls.crt");
-            assertThat(PemText.certificates(renewed).get(0).getNotBefore()).isBefore(now);
-        }
+    void operatorRenewsItsOwnCertificateAfter16HoursOrWhenTheClockIsSetBack() {
+        AuthorityState state = round().state().orElseThrow();
+        var own = OperatorIdentities.MemoryCertificate.issue(SnapshotBuilder.cluster(3), state, now);
+        assertThat(own.isCurrent(state, now.plus(Duration.ofHours(15)))).isTrue();
+        assertThat(own.isCurrent(state, now.plus(Duration.ofHours(16)))).isFalse();
+        assertThat(own.isCurrent(state, now.minus(Duration.ofDays(2)))).isFalse();
     }
 
     @Test

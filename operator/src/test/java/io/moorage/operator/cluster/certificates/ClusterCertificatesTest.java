@@ -25,7 +25,6 @@ import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.errors.Reason;
 import io.moorage.protocol.tls.CaCertificates;
-import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -57,14 +56,13 @@ class ClusterCertificatesTest {
     private static final Duration LIFETIME = Duration.ofDays(90);
 
     private final Instant start = Instant.now().truncatedTo(ChronoUnit.SECONDS);
-    private Instant time = start;
     private final TestKubernetes kubernetes = new TestKubernetes();
     private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
     private final ClusterCertificates certificates = new ClusterCertificates(
             kubernetes.memories(),
             new EventRecorder(kubernetes.client(), InstantSource.system()),
             metrics,
-            () -> this.time);
+            InstantSource.fixed(start));
     private final CertificateAuthority company = CertificateAuthority.create(new X500Principal("CN=company"), start);
     private final StorageCluster cluster = kubernetes.create(SnapshotBuilder.cluster(StorageClusterSpecBuilder.builder()
             .tls(TlsSpecBuilder.builder().caSecretName(AUTHORITY).build())
@@ -133,26 +131,6 @@ class ClusterCertificatesTest {
         assertThat(round(start.plus(Duration.ofDays(80))).problem()).isEmpty();
         assertThat(round(start.plus(Duration.ofDays(3300))).problem())
                 .hasValueSatisfying(problem -> assertThat(problem.message()).startsWith("spec.tls.caSecretName"));
-    }
-
-    @Test
-    void certificateWithApiRoleStaysUntilItsRenewal() {
-        writeAuthority();
-        writeCertificate();
-        round(start);
-        Map<String, String> first = certificates.apiRoleCertificate(cluster, kubernetes.client());
-        assertThat(first).containsOnlyKeys("tls.crt", "tls.key", "ca.crt");
-        X509Certificate certificate = PemText.certificates(first.get("tls.crt")).get(0);
-        assertThat(PeerRole.of(certificate)).contains(PeerRole.API);
-        assertThat(company.hasIssued(certificate)).isTrue();
-
-        time = start.plus(Duration.ofHours(15));
-        round(time);
-        assertThat(certificates.apiRoleCertificate(cluster, kubernetes.client()))
-                .isEqualTo(first);
-        time = start.plus(Duration.ofHours(16));
-        assertThat(certificates.apiRoleCertificate(cluster, kubernetes.client()))
-                .isNotEqualTo(first);
     }
 
     /** A client without a ca.crt trusts the CAs of its system, for which the company's CA stands here. */

@@ -319,7 +319,7 @@ public final class GroupMembership {
         LOG.info("group {}: the members are now {}", group, nextIds);
     }
 
-    /** Encrypts the empty replica of a new member before it gets any data. A node of an earlier release fails here, and is not added. */
+    /** Encrypts the empty replica of a new member before it gets any data. */
     private void shareKeys(UUID group, Member member) {
         if (!resources.keys().contains(group)) {
             return;
