@@ -82,6 +82,21 @@ class StorageUserReconcilerTest {
     }
 
     @Test
+    void secretThatNamesItsOwnerAsV1alpha1GetsTheServedVersionAndKeepsItsKeys() {
+        ready(spec -> spec.secretName("keys"));
+        Map<String, String> keys = secret("keys").getData();
+        kubernetes.client().resource(secret("keys")).unlock().edit(secret -> {
+            secret.getMetadata().getOwnerReferences().get(0).setApiVersion("moorage.io/v1alpha1");
+            return secret;
+        });
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(secret("keys").getMetadata().getOwnerReferences())
+                        .singleElement()
+                        .matches(owner -> owner.getApiVersion().equals("moorage.io/v1beta1")));
+        assertThat(secret("keys").getData()).isEqualTo(keys);
+    }
+
+    @Test
     void grantThatIsAddedLaterGetsItsOwnTime() {
         StorageUser.Grant first = new StorageUser.Grant("a", null, StorageUser.Access.READ_ONLY);
         ready(spec -> spec.grants(List.of(first)));
