@@ -103,6 +103,7 @@ nav:
           - development/design/runtime.md
           - development/design/transfer.md
           - development/design/upgrades.md
+          - development/design/old-encodings.md
       - Defects of libraries:
           - development/upstream/fabric8.md
           - development/upstream/grpc.md

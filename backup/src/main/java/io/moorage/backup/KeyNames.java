@@ -9,15 +9,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * File names for the parts of keys. A part is its own name wherever a file system allows that. The others get a substitute with a
  * {@code %}: {@code ..}, none at all, names with control characters or above 255 bytes, and a directory whose name a file has.
  *
  * <p>A node whose name has a {@code %} or a backslash also has its {@link TreeNode#exactName}. Nodes without one are read by
- * {@link #decode}, because earlier releases wrote none, and escaped every {@code %} instead.
+ * {@link OldBackups#partOfKey}.
  */
 final class KeyNames {
     /** Names of directories that are no part of a key, but hold a portion of a long directory, begin with this. */
@@ -27,7 +25,6 @@ final class KeyNames {
     private static final String BESIDE_FILE = "%dir";
 
     private static final String EMPTY = "%empty";
-    private static final Pattern ESCAPE = Pattern.compile("%([0-9A-F]{2})");
     private static final int MAX_NAME_BYTES = 255;
     /** A longer substitute is cut, which leaves room for its suffixes. */
     private static final int MAX_SUBSTITUTE_BYTES = 220;
@@ -99,16 +96,5 @@ final class KeyNames {
             }
         }
         return name.toString();
-    }
-
-    /** Returns the part of a key for a node that has no exact name. */
-    static String decode(String name) {
-        if (name.equals(EMPTY)) {
-            return "";
-        }
-        String rest = name.endsWith(BESIDE_FILE) ? name.substring(0, name.length() - BESIDE_FILE.length()) : name;
-        return ESCAPE.matcher(rest)
-                .replaceAll(
-                        escape -> Matcher.quoteReplacement(Character.toString(Integer.parseInt(escape.group(1), 16))));
     }
 }

@@ -41,7 +41,7 @@ import java.util.Optional;
  * @param subtree blob of a directory
  * @param hasBlobDigest true if the entry's last digest is omitted, because it is the SHA-256 that names its only blob; else null. Hashes
  *     do not compress, and every change of a file stores the nodes of all its neighbours again
- * @param exactName the part of the key; null if {@link KeyNames#decode} derives it from the name
+ * @param exactName the part of the key; null if {@link OldBackups#partOfKey} derives it from the name
  * @param linkTarget of a symbolic link
  * @param rawLinkTarget the same, only if it is not UTF-8
  * @param specialEntry takes the place of the attribute with the entry in links, FIFOs and sockets, on which Linux allows none
@@ -315,7 +315,7 @@ record TreeNode(
 
     /** Returns the part of a key that the node stands for. */
     String keyPart() {
-        return exactName == null ? KeyNames.decode(name) : exactName;
+        return exactName == null ? OldBackups.partOfKey(name) : exactName;
     }
 
     /** Metadata of the entry; the default instance if the node is not one, such as a directory of which only entries below it exist. */

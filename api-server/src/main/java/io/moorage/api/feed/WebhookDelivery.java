@@ -197,7 +197,7 @@ public final class WebhookDelivery implements AutoCloseable {
             return -1;
         }
         Webhook webhook = found.get().value();
-        if (webhook.author() == null) {
+        if (OldWebhooks.lacksAuthor(webhook)) {
             // Keeps a later user of the same name from inheriting the webhook of an earlier release.
             webhooks.put(
                     name,
@@ -235,8 +235,7 @@ public final class WebhookDelivery implements AutoCloseable {
         Optional<Versioned<Webhook.Progress>> stored = progresses.get(name);
         Webhook.Progress progress = stored.map(Versioned::value).orElse(Webhook.Progress.NONE);
         long version = stored.map(Versioned::version).orElse(0L);
-        if (progress.missedUpTo() != null && progress.missedAt() == null) {
-            // An earlier release has recorded this gap without a time, from which its finding could expire.
+        if (OldWebhooks.lacksGapTime(progress)) {
             save(name, progress.afterGap(progress.position(), progress.missedUpTo()), version);
             return 0;
         }

@@ -28,11 +28,9 @@ public final class WebhookRights {
         this.policies = policies;
     }
 
-    /** Returns the author of a webhook. That of an earlier release's record stands for the users that have the owners' names now. */
+    /** Returns the author of a webhook. */
     Webhook.Author authorOf(Webhook webhook) {
-        return webhook.author() == null
-                ? Webhook.Author.now(signIns.ofPresentUsers(webhook.owners()))
-                : webhook.author();
+        return OldWebhooks.lacksAuthor(webhook) ? OldWebhooks.presumedAuthor(webhook, signIns) : webhook.author();
     }
 
     private Principal resume(Webhook webhook) throws InvalidTokenException {

@@ -135,9 +135,8 @@ public final class WebhookSymptoms {
     }
 
     private Optional<Symptom> findGap(String name, Progress progress) {
-        // The record of an earlier release has no time, until the delivery adds one.
         return Optional.ofNullable(progress.missedUpTo())
-                .map(upTo -> progress.missedAt() == null ? clock.instant() : Instant.parse(progress.missedAt()))
+                .map(upTo -> OldWebhooks.lacksGapTime(progress) ? clock.instant() : Instant.parse(progress.missedAt()))
                 .filter(time -> !isOlder(time, GAP_SHOWN_FOR))
                 .map(time -> stopped(
                         name,

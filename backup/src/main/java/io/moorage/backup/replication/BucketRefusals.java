@@ -10,6 +10,7 @@ import com.google.common.base.CharMatcher;
 import com.google.common.base.Preconditions;
 import com.google.common.base.Strings;
 import com.google.protobuf.TextFormat;
+import io.moorage.backup.OldBackups;
 import io.moorage.client.replication.UnsentKeys;
 import io.moorage.objectstore.StoreFailures;
 import io.moorage.protocol.v1.ReplicationState;
@@ -144,14 +145,13 @@ final class BucketRefusals {
                 UnsentList.Builder list = UnsentList.newBuilder()
                         .mergeFrom(Base64.getDecoder()
                                 .decode(saved.path(each.getKey()).asText()));
-                // Earlier releases saved the refused keys in this form.
-                saved.path("keys").properties().stream()
-                        .filter(key -> !key.getKey().isEmpty() && MirroredObjects.isPortable(key.getKey()))
+                OldBackups.refusedKeys(saved).entrySet().stream()
+                        .filter(key -> MirroredObjects.isPortable(key.getKey()))
                         .limit(UnsentKeys.MAX_KEYS)
                         .forEach(key -> list.addKeysBuilder()
                                 .setKey(key.getKey())
                                 .setCause(UnsentKey.Cause.CAUSE_REFUSED)
-                                .setDetail(shorten(key.getValue().asText())));
+                                .setDetail(shorten(key.getValue())));
                 Preconditions.checkArgument(list.getKeysCount() <= UnsentKeys.MAX_KEYS);
                 if (list.build().getSerializedSize() > 0) {
                     each.getValue().setUnsent(list);

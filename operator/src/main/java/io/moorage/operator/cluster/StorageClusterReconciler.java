@@ -42,6 +42,7 @@ import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.OldResources;
 import io.moorage.operator.common.OneProcess;
 import io.moorage.operator.common.Origin;
 import io.moorage.operator.keys.KeyTasks;
@@ -178,7 +179,7 @@ public final class StorageClusterReconciler implements Reconciler<StorageCluster
             return UpdateControl.noUpdate();
         }
         memories.beginRound(cluster);
-        CustomResources.removeFormerFinalizers(cluster, context);
+        OldResources.removeFormerFinalizers(cluster, context);
         if (cluster.isMarkedForDeletion()) {
             // Kubernetes deletes the cluster's objects before the cluster; they must not be created again.
             return UpdateControl.noUpdate();

@@ -3,8 +3,6 @@ package io.moorage.operator.common;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.CustomResource;
-import io.javaoperatorsdk.operator.api.reconciler.Context;
-import io.javaoperatorsdk.operator.api.reconciler.PrimaryUpdateAndCacheUtils;
 import io.javaoperatorsdk.operator.processing.event.source.filter.OnUpdateFilter;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.MoorageResource;
@@ -12,7 +10,6 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec.Retention;
 import io.moorage.protocol.v1.KeptPeriods;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
@@ -39,18 +36,6 @@ public final class CustomResources {
     public static boolean isDeployedByHelmOrFlux(HasMetadata resource) {
         return annotations(resource).containsKey("meta.helm.sh/release-name")
                 || labels(resource).containsKey("kustomize.toolkit.fluxcd.io/name");
-    }
-
-    /**
-     * Removes the finalizers that earlier versions of the operator added. Without them a deletion never waits for the operator, which
-     * may have been uninstalled, or have lost its rights in a namespace that is being deleted.
-     */
-    public static <R extends HasMetadata> void removeFormerFinalizers(R resource, Context<R> context) {
-        for (String finalizer : List.copyOf(resource.getFinalizers())) {
-            if (finalizer.startsWith(Moorage.GROUP + "/")) {
-                PrimaryUpdateAndCacheUtils.removeFinalizer(context, finalizer);
-            }
-        }
     }
 
     /** Never null. */

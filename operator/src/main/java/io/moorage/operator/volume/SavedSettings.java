@@ -15,8 +15,8 @@ import io.moorage.crds.VolumeMarks;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.operator.backup.VolumeRestores;
 import io.moorage.operator.common.CustomResources;
+import io.moorage.operator.common.OldResources;
 import io.moorage.operator.common.StoredLabels;
-import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -203,53 +203,7 @@ record SavedSettings(
 
     /** Returns what the storage nodes know about a volume without the label, which earlier releases did not write. */
     static SavedSettings derive(io.moorage.protocol.v1.Volume volume) {
-        VolumeSpec stored = volume.getSpec();
-        ObjectNode spec = JSON.createObjectNode();
-        if (stored.getQuotaBytes() > 0) {
-            spec.put("size", Long.toString(stored.getQuotaBytes()));
-        }
-        if (stored.getQuotaEntries() > 0) {
-            spec.put("maxEntries", stored.getQuotaEntries());
-        }
-        if (stored.getReplicas() > 0) {
-            spec.put("replicas", stored.getReplicas());
-        }
-        spec.put(
-                "consistency",
-                switch (stored.getConsistency()) {
-                    case CONSISTENCY_STRONG -> "Strong";
-                    case CONSISTENCY_EVENTUAL -> "Eventual";
-                    default -> "Quorum";
-                });
-        if (stored.getVersioning() == VersioningState.VERSIONING_STATE_SUSPENDED) {
-            spec.put("versioning", "Suspended");
-        } else if (stored.getVersioning() == VersioningState.VERSIONING_STATE_ENABLED) {
-            spec.put("versioning", "Enabled");
-        }
-        if (volume.getLegalHolds() > 0 || volume.getComplianceUntilMs() > 0) {
-            spec.putObject("objectLock").put("enabled", true);
-        }
-        if (stored.hasForm()) {
-            spec.put("deduplication", stored.getForm().getDeduplicate())
-                    .put(
-                            "compression",
-                            switch (stored.getForm().getCodec()) {
-                                case CODEC_LZ4 -> "Lz4";
-                                case CODEC_ZSTD -> "Zstd";
-                                default -> "None";
-                            });
-        }
-        if (stored.getChanges().getOff() || stored.getChanges().getMaxCount() > 0) {
-            spec.withObjectProperty("changes")
-                    .put("maxCount", stored.getChanges().getMaxCount());
-        }
-        if (stored.getChanges().getMaxValueBytes() > 0) {
-            spec.withObjectProperty("changes")
-                    .put("maxValueSize", Long.toString(stored.getChanges().getMaxValueBytes()));
-        }
-        if (StoredLabels.hasDeletePolicy(stored)) {
-            spec.put("deletionPolicy", "Delete");
-        }
+        ObjectNode spec = OldResources.specOf(volume);
         return new SavedSettings("", spec, Map.of(), List.of(), Optional.empty(), "", Instant.EPOCH, Instant.EPOCH);
     }
 

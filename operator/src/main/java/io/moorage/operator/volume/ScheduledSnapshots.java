@@ -16,6 +16,7 @@ import io.moorage.crds.VolumeStatusBuilder;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.OldResources;
 import io.moorage.protocol.errors.Reason;
 import io.moorage.protocol.errors.Reasons;
 import java.net.HttpURLConnection;
@@ -137,7 +138,7 @@ final class ScheduledSnapshots {
      */
     void disown(Volume volume, Collection<Snapshot> scheduled) {
         for (Snapshot snapshot : scheduled) {
-            if (!snapshot.getMetadata().getOwnerReferences().isEmpty() && !snapshot.isMarkedForDeletion()) {
+            if (OldResources.hasFormerOwner(snapshot)) {
                 attempt(
                         volume,
                         "remove the owner of Snapshot " + snapshot.getMetadata().getName(),

@@ -21,6 +21,7 @@ import io.moorage.operator.common.CustomResources.UserChangeFilter;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.OldResources;
 import io.moorage.operator.common.Origin;
 import io.moorage.operator.common.ReferenceWatch;
 import io.moorage.operator.common.RetryDelays;
@@ -100,7 +101,7 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
             retryDelays.forget(snapshot);
             return UpdateControl.noUpdate();
         }
-        CustomResources.removeFormerFinalizers(snapshot, context);
+        OldResources.removeFormerFinalizers(snapshot, context);
         if (snapshot.isMarkedForDeletion() || CustomResources.isPaused(snapshot)) {
             return UpdateControl.noUpdate();
         }

@@ -33,6 +33,7 @@ import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Explanation;
 import io.moorage.operator.common.FormerUserMarks;
 import io.moorage.operator.common.Names;
+import io.moorage.operator.common.OldResources;
 import io.moorage.operator.common.Origin;
 import io.moorage.operator.common.ReferenceWatch;
 import io.moorage.operator.common.RetryDelays;
@@ -190,7 +191,7 @@ public final class VolumeReconciler implements Reconciler<Volume> {
             cluster.ifPresent(present -> lifecycle.recordLastPolicy(volume, present));
             return UpdateControl.noUpdate();
         }
-        CustomResources.removeFormerFinalizers(volume, context);
+        OldResources.removeFormerFinalizers(volume, context);
         if (volume.isMarkedForDeletion() || CustomResources.isPaused(volume)) {
             sites.pause(volume);
             return UpdateControl.noUpdate();

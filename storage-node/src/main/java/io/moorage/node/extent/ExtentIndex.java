@@ -2,8 +2,10 @@ package io.moorage.node.extent;
 
 import com.google.common.primitives.Bytes;
 import com.google.common.primitives.Longs;
+import io.moorage.node.extent.IndexNotes.Note;
 import io.moorage.node.extent.SpaceUsage.Counts;
 import io.moorage.node.extent.SpaceUsage.FileId;
+import io.moorage.node.oldfiles.OldNodeFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -33,9 +35,6 @@ final class ExtentIndex implements IndexNotes, AutoCloseable {
 
     /** No file has the number 0. Releases that keep no counts delete the seals of missing files at their start, and so this one. */
     private static final FileId COUNTS_MARK = new FileId(0, 0);
-
-    /** The length of a file that an earlier release has sealed. */
-    static final long UNKNOWN_LENGTH = -1;
 
     /** @param isCounted false if a release that keeps no counts wrote the seal */
     record Seal(long length, boolean isCounted) {}
@@ -182,8 +181,7 @@ final class ExtentIndex implements IndexNotes, AutoCloseable {
     Map<FileId, Seal> seals() throws IOException {
         Map<FileId, Seal> seals = new HashMap<>();
         db.scan(new byte[] {SEALED}, new byte[] {SEALED + 1}, (key, value) -> {
-            long length = value.length == 0 ? UNKNOWN_LENGTH : Longs.fromByteArray(value);
-            seals.put(fileOf(key), new Seal(length, value.length > Long.BYTES));
+            seals.put(fileOf(key), new Seal(OldNodeFiles.sealedLength(value), OldNodeFiles.isCounted(value)));
             return true;
         });
         seals.remove(COUNTS_MARK);

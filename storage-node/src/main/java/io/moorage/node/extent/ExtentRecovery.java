@@ -2,6 +2,7 @@ package io.moorage.node.extent;
 
 import io.moorage.node.extent.ExtentIndex.Seal;
 import io.moorage.node.extent.SpaceUsage.FileId;
+import io.moorage.node.oldfiles.OldNodeFiles;
 import io.moorage.protocol.Crc32c;
 import io.moorage.protocol.tree.SystemFiles;
 import java.io.IOException;
@@ -166,7 +167,7 @@ final class ExtentRecovery {
 
     private boolean fits(Seal seal, FileId id) {
         Long size = sizes.get(id);
-        return seal != null && size != null && (seal.length() == size || seal.length() == ExtentIndex.UNKNOWN_LENGTH);
+        return seal != null && size != null && (seal.length() == size || seal.length() == OldNodeFiles.UNKNOWN_LENGTH);
     }
 
     /** A crash loses the latest changes of the index. So the newest files of each volume are read, up to one that adds nothing. */

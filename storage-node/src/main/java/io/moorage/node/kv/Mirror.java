@@ -22,9 +22,6 @@ import org.rocksdb.WriteOptions;
 public final class Mirror {
     public static final List<Family> FAMILIES = List.of(Family.META, Family.PINS, Family.SESSIONS, Family.LEASES);
 
-    /** An earlier release keeps only these families up to date. */
-    public static final List<Family> FORMER_FAMILIES = List.of(Family.META, Family.PINS);
-
     /** The index of chunks grows with the data, and the store works without it. */
     private static final byte[] CHUNKS = "chunk/".getBytes(StandardCharsets.US_ASCII);
 

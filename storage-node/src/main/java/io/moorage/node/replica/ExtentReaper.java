@@ -8,6 +8,7 @@ import io.moorage.node.extent.ExtentLocation;
 import io.moorage.node.extent.ExtentStore;
 import io.moorage.node.extent.IndexNotes;
 import io.moorage.node.extent.IndexNotes.Note;
+import io.moorage.node.oldfiles.OldNodeFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -362,9 +363,7 @@ final class ExtentReaper {
     void load(Path file, Lengths lengths, long version) {
         try {
             if (Files.exists(file)) {
-                ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-                while (bytes.remaining() >= KEY_BYTES) {
-                    ExtentKey key = new ExtentKey(bytes.getLong(), bytes.getLong(), bytes.getLong());
+                for (ExtentKey key : OldNodeFiles.releasedExtents(file, ExtentKey::new)) {
                     released(key, lengths.of(key), version);
                 }
                 notes.flush();

@@ -8,6 +8,7 @@ import io.moorage.node.kv.KeyValueStore;
 import io.moorage.node.kv.KeyValueStore.StoreIoException;
 import io.moorage.node.kv.Mirror;
 import io.moorage.node.kv.RocksResources;
+import io.moorage.node.oldfiles.OldNodeFiles;
 import io.moorage.node.store.record.Keys;
 import io.moorage.node.store.repair.KeyRanges;
 import io.moorage.node.store.repair.Remains;
@@ -90,7 +91,7 @@ public final class SalvagedRecords implements Remains, AutoCloseable {
             byte[] applied = state.get(ReadOnlyRocks.MIRROR, Mirror.key(Family.META, Keys.APPLIED));
             return Arrays.equals(applied, state.get(ReadOnlyRocks.MIRROR, Mirror.completeAt()))
                     ? Mirror.FAMILIES
-                    : Mirror.FORMER_FAMILIES;
+                    : OldNodeFiles.MIRRORED_FAMILIES;
         } catch (RocksDBException e) {
             throw new IOException("the disk gives different answers for the tables of the mirror: " + e.getMessage());
         }

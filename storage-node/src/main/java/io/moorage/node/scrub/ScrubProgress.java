@@ -5,6 +5,7 @@ import static io.moorage.protocol.text.Mappers.JSON;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.node.kv.Family;
+import io.moorage.node.oldfiles.OldNodeFiles;
 import io.moorage.protocol.v1.ScrubInfo;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -119,12 +120,7 @@ record ScrubProgress(
                     json.path("bad").asLong(),
                     cursor,
                     json.path("partial").asBoolean(),
-                    // Earlier releases do not write this field.
-                    json.path("verified")
-                            .asLong(
-                                    json.path("finished").asLong() == 0
-                                            ? 0
-                                            : json.path("started").asLong())));
+                    json.path("verified").asLong(OldNodeFiles.verifiedAt(json))));
         } catch (IOException | IllegalArgumentException e) {
             LOG.warn("cannot read {}; the progress of the last scrub is lost: {}", file, e.toString());
             return Optional.empty();
