@@ -264,7 +264,7 @@ class FaultsTest(unittest.TestCase):
         return len(attempts)
 
     def test_a_busy_volume_frees_the_number_of_a_write(self):
-        refusals = [{"detail": "no leader"}, {"reason": "volume-busy"}, {"detail": "volume 'kv' is a clone that"}]
+        refusals = [{"detail": "no leader"}, {"reason": "volume-busy"}]
         numbers = []
 
         def answer(forward):
@@ -276,7 +276,7 @@ class FaultsTest(unittest.TestCase):
 
         with Gateway(answer) as gateway, KVStore(gateway.url) as kv:
             kv.put(self.key, "one")
-        self.assertEqual([numbers.index(each) for each in numbers[:4]], [0, 0, 2, 3])
+        self.assertEqual([numbers.index(each) for each in numbers[:3]], [0, 0, 2])
 
     def test_a_wrong_path_is_no_missing_key(self):
         with KVStore(os.environ["MOORAGE_API"] + "/moorage") as kv:

@@ -31,8 +31,6 @@ _CERTAIN_STATUSES = {400, 401, 403, 404, 405, 409, 412, 413, 415, 421}
 _CERTAIN_CODES = {"locked", "quota-exceeded"}
 # The reason of a refusal that passes, but that the group remembers for the number of the write.
 _VOLUME_BUSY = "volume-busy"
-# Servers of former releases send no reason, but these words.
-_FORMER_VOLUME_BUSY = re.compile("' is (being restored to an earlier state|a clone )")
 # A rate limit does not delay a shorter body for long.
 _MIN_PACED_BYTES = 1024
 # About so many transfers can share a limit before the server refuses more.
@@ -301,8 +299,7 @@ def _refusal(response: Response, problem: dict[str, Any]) -> _Failure:
     )
     # The server names the port from which it got the request.
     is_direct = response.headers.get("X-Moorage-Answer") == str(response.local_port)
-    is_busy = problem["reason"] == _VOLUME_BUSY if "reason" in problem else bool(_FORMER_VOLUME_BUSY.search(detail))
-    failure.frees_number = is_direct or is_busy
+    failure.frees_number = is_direct or problem.get("reason") == _VOLUME_BUSY
     is_certain = (status in _CERTAIN_STATUSES and code != "length-mismatch") or code in _CERTAIN_CODES
     failure.may_be_of_copy = not failure.frees_number and not is_certain
     return failure

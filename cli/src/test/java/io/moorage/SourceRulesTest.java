@@ -27,8 +27,8 @@ class SourceRulesTest {
                     + "|\\.matcher\\((?:message|detail|reason|\\w+\\.getMessage)"
                     + "|(?:" + SEARCH + "|\\.equals\\(|\\.compile\\(\\s*+)\"[^\"\\n]*[a-z]{2} [a-z]{2}");
 
-    /** These read the texts of earlier releases: of storage nodes, of API servers, and the names of stored leases. */
-    private static final Set<String> OF_EARLIER_RELEASES = Set.of("FormerTexts", "FormerErrors", "ClaimHolder");
+    /** These read the texts of earlier releases: of storage nodes, and the names of stored leases. */
+    private static final Set<String> OF_EARLIER_RELEASES = Set.of("FormerTexts", "ClaimHolder");
 
     /** This class hides the names of files in a message, and decides nothing by it. */
     private static final String MASKS_NAMES = "EncryptionWatch";
@@ -88,13 +88,11 @@ class SourceRulesTest {
     }
 
     @Test
-    void pythonClientReadsWordsOnlyOfEarlierReleases() throws IOException {
+    void pythonClientReadsNoWords() throws IOException {
         Pattern search = Pattern.compile(" in (detail|str\\()|(search|match|sub)\\(.*(detail|str\\()|detail\\.\\w+\\(");
         try (DirectoryStream<Path> files = Files.newDirectoryStream(Path.of("../clients/python/src/moorage"), "*.py")) {
             for (Path file : files) {
-                assertThat(Files.readAllLines(file))
-                        .filteredOn(search.asPredicate())
-                        .allMatch(line -> line.contains("_FORMER_"));
+                assertThat(Files.readAllLines(file)).noneMatch(search.asPredicate());
             }
         }
     }

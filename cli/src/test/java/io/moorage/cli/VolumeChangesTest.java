@@ -158,7 +158,7 @@ class VolumeChangesTest {
     @Test
     void jobsExplainsAServerWithoutTheRoute() {
         assertThat(moorage("jobs --watch")).isEqualTo(3);
-        assertThat(output.toString(UTF_8)).contains("does not list jobs; upgrade the cluster");
+        assertThat(output.toString(UTF_8)).contains("does not list jobs; name the cluster's port");
     }
 
     @Test

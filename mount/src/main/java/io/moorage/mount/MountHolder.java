@@ -2,8 +2,8 @@ package io.moorage.mount;
 
 import io.moorage.mount.control.ApiAccess;
 import io.moorage.mount.control.ControlMessage;
-import io.moorage.mount.control.MountException;
 import io.moorage.mount.control.MountException.Kind;
+import io.moorage.mount.control.MountException;
 import io.moorage.mount.control.MountFacts;
 import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.control.MountStatus;
@@ -274,9 +274,9 @@ public final class MountHolder implements AutoCloseable {
     /** Asks the cluster for the space and the root of a volume, which need not be mounted. Gives up after 10 s. */
     public MountInfo describe(MountSettings settings) throws MountException {
         try {
-            String type = settings.isExclusive()
-                    ? ControlMessage.DESCRIBE_EXCLUSIVE
-                    : settings.excludesOthers() ? ControlMessage.DESCRIBE_ONE_MACHINE : ControlMessage.DESCRIBE;
+            String type = settings.excludesOthers() && !settings.isExclusive()
+                    ? ControlMessage.DESCRIBE_ONE_MACHINE
+                    : ControlMessage.DESCRIBE;
             return daemon.call(new ControlMessage(type, "").with(settings)).info();
         } catch (IOException e) {
             throw new MountException(Kind.FAILED, Reasons.of(e), e);

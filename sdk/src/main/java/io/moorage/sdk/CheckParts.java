@@ -2,9 +2,9 @@ package io.moorage.sdk;
 
 import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiRequest;
-import io.moorage.sdk.model.CheckReport;
 import io.moorage.sdk.model.CheckReport.Contents;
 import io.moorage.sdk.model.CheckReport.Progress;
+import io.moorage.sdk.model.CheckReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class CheckParts {
-    /** A part takes seconds, but servers and nodes of earlier releases answer only when they have checked everything. */
+    /** The server is silent until it has checked the whole part. */
     private static final Duration MAX_SILENCE = Duration.ofMinutes(30);
 
     /** A part is retried for as long as the check has run, up to this time, if that is longer than the client's own retry time. */
@@ -57,11 +57,7 @@ final class CheckParts {
         String after = "";
         do {
             CheckReport part = send(request(volume, "/check", after).query("repair", repairs), CheckReport.class);
-            after = part.next();
-            if (after == null) {
-                // A server of an earlier release has checked the whole volume.
-                return part;
-            }
+            after = Objects.requireNonNullElse(part.next(), "");
             all = plus(all, part);
             report(part.progress());
         } while (!after.isEmpty());

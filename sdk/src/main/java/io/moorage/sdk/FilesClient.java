@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -39,7 +38,7 @@ public final class FilesClient {
     /** {@link #put} sends up to so many bytes in one request, however long that takes. */
     public static final long MAX_UNSPLIT_BYTES = 16 << 20;
 
-    /** A server of a former release does not know cursors, and answers when it has deleted everything. */
+    /** The server answers only at the end of a part, and pauses within a part while it has other requests. */
     private static final Duration TREE_SILENCE = Duration.ofMinutes(30);
 
     /**
@@ -132,8 +131,7 @@ public final class FilesClient {
      * Stores a stream of up to 1.9 TiB as {@link #put} does, in parts that are each retried by themselves. It holds up to three parts in memory, of
      * 8 MiB at first, and of up to 32 MiB. After about 64 GiB, each part waits in a temporary file instead. The file appears only when it is whole. Does not close the stream.
      *
-     * <p>The parts are a multipart upload of S3, which stays if the program dies. For a server of a former release, the stream is copied
-     * to a temporary file instead.
+     * <p>The parts are a multipart upload of S3, which stays if the program dies.
      */
     public FileInfo putInParts(String key, InputStream content, WriteOptions options) {
         return partUpload(key, options).store(content);
@@ -151,33 +149,16 @@ public final class FilesClient {
 
     /**
      * Stores many small files with one request. Each has a result of its own, and takes effect once. Files that a rate limit refuses are
-     * sent again, unless the retry time is zero. With a server of a former release, the request is repeated only if it cannot have taken effect.
+     * sent again, unless the retry time is zero.
      */
     public List<FileBatch.Result> putAll(List<FileBatch.Item> files) {
-        ApiRequest request = view.request("POST", "/batch");
-        ApiClient.Reader<List<FileBatch.Result>> reader = response -> {
+        return http.putBatch(view.request("POST", "/batch").onceInStepsIn(view.volume()), files, response -> {
             List<FileBatch.Result> results =
                     ApiClient.parse(response, FileBatch.Results.class).results();
             return response.mayBeRepetition()
                     ? results.stream().map(FileBatch.Result::ofRepetition).toList()
                     : results;
-        };
-        return inSteps(
-                () -> http.putBatch(request.onceInStepsIn(view.volume()), files, reader),
-                () -> request.json(new FileBatch(files)),
-                reader);
-    }
-
-    /** Sends a write of several commands. Former releases refuse its numbered form, and would carry out each copy of the plain one. */
-    private <T> T inSteps(Supplier<T> numbered, Supplier<ApiRequest> plain, ApiClient.Reader<T> reader) {
-        try {
-            return numbered.get();
-        } catch (ApiException.Unavailable e) {
-            if (!e.code().equals(ApiException.FORMER_RELEASE) || e.mayHaveTakenEffect()) {
-                throw e;
-            }
-        }
-        return http.call(plain.get().notIdempotent(), reader);
+        });
     }
 
     /** Reads a whole file into memory. */
@@ -337,8 +318,7 @@ public final class FilesClient {
     }
 
     /**
-     * Deletes a directory with everything in it, in steps that each take effect once. Its key ends with "/". Counts the entries. With a
-     * server of a former release, the request is repeated only if it cannot have taken effect.
+     * Deletes a directory with everything in it, in steps that each take effect once. Its key ends with "/". Counts the entries.
      */
     public long deleteTree(String directory) {
         if (directory.isEmpty()) {
@@ -374,14 +354,16 @@ public final class FilesClient {
     private record DeletedPart(long entries, String cursor) {}
 
     private DeletedPart deletePart(String prefix, String cursor) {
-        ApiRequest request = request("DELETE", prefix).header(CURSOR, cursor).maxSilence(TREE_SILENCE);
-        ApiClient.Reader<DeletedPart> reader = response -> new DeletedPart(
-                ApiClient.parse(response, FileListing.Deleted.class).deleted(),
-                response.header(CURSOR).orElse(""));
-        return inSteps(
-                () -> http.callNew(request.query("recursive", "once").onceInStepsIn(view.volume()), false, reader),
-                () -> request.query("recursive", true),
-                reader);
+        ApiRequest request = request("DELETE", prefix)
+                .query("recursive", "once")
+                .header(CURSOR, cursor)
+                .maxSilence(TREE_SILENCE)
+                .onceInStepsIn(view.volume());
+        return http.call(
+                request,
+                response -> new DeletedPart(
+                        ApiClient.parse(response, FileListing.Deleted.class).deleted(),
+                        response.header(CURSOR).orElse("")));
     }
 
     /** Renames a file, or a directory if both keys end with "/", atomically. Counts the entries. */

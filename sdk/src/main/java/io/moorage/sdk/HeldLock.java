@@ -114,7 +114,7 @@ public final class HeldLock implements AutoCloseable {
     }
 
     /**
-     * Returns when the volume was created, in ms since 1970; empty if the server is of an earlier release. A new volume of the same name
+     * Returns when the volume was created, in ms since 1970. A new volume of the same name
      * may start with lower tokens, so a resource that outlives the volume compares epochs first.
      */
     public OptionalLong epoch() {

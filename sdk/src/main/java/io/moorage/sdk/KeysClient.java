@@ -182,7 +182,7 @@ public final class KeysClient {
                 System::nanoTime);
     }
 
-    /** The epoch of a position is a parameter of its own, which servers of earlier releases ignore. */
+    /** The epoch of a position is a parameter of its own. */
     ChangeEvent.Page changes(String prefix, String since, Duration wait) {
         int at = since.indexOf('@');
         return http.send(

@@ -6,12 +6,9 @@ import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.RequestBody;
 import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.FileParts;
-import java.io.ByteArrayInputStream;
-import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,17 +75,8 @@ final class PartUpload {
         if (first.length < FIRST_PART_BYTES) {
             return put.apply(RequestBody.of(first));
         }
-        ApiRequest upload;
         try {
-            upload = begin();
-        } catch (ApiException e) {
-            if (!e.code().equals(ApiException.FORMER_RELEASE)) {
-                throw e;
-            }
-            return storeWhole(first, content);
-        }
-        try {
-            return send(upload, (number, lastBytes) -> {
+            return send(begin(), (number, lastBytes) -> {
                 if (number == 1) {
                     return RequestBody.of(first);
                 }
@@ -96,8 +84,8 @@ final class PartUpload {
                 return lastBytes < partBytes(number - 1) ? RequestBody.NONE : nextPart(content, partBytes(number));
             });
         } finally {
-            if (spool != null) {
-                delete(spool);
+            if (spool != null && !spool.toFile().delete()) {
+                spool.toFile().deleteOnExit();
             }
         }
     }
@@ -117,7 +105,7 @@ final class PartUpload {
     private ApiRequest begin() {
         return post.query(
                 "upload",
-                step(options.applyTo(post).query("op", "begin-upload"), false).upload());
+                step(options.applyTo(post).query("op", "begin-upload")).upload());
     }
 
     private FileInfo send(ApiRequest upload, Parts parts) {
@@ -132,7 +120,7 @@ final class PartUpload {
                             "the stream has more than " + size + " bytes; write it to a file, and put that");
                 }
                 ApiRequest request = upload.query("op", "upload-part").query("part", number);
-                versions.add(Long.toString(step(request.body(part), true).version()));
+                versions.add(Long.toString(step(request.body(part)).version()));
                 size += part.size();
                 part = parts.next(number + 1, part.size());
             }
@@ -169,12 +157,6 @@ final class PartUpload {
         return RequestBody.of(file);
     }
 
-    private static void delete(Path temporary) {
-        if (!temporary.toFile().delete()) {
-            temporary.toFile().deleteOnExit();
-        }
-    }
-
     private static byte[] read(InputStream content, int length) {
         try {
             return content.readNBytes(length);
@@ -183,9 +165,9 @@ final class PartUpload {
         }
     }
 
-    private FileParts.Step step(ApiRequest request, boolean hasBegun) {
+    private FileParts.Step step(ApiRequest request) {
         try {
-            return http.callNew(request, hasBegun, response -> ApiClient.parse(response, FileParts.Step.class));
+            return http.send(request, FileParts.Step.class);
         } catch (ApiException e) {
             // A part that may be stored does not matter if the content cannot be read.
             throw e.getCause() instanceof UncheckedIOException unreadable ? unreadable : e.withoutEffect();
@@ -197,7 +179,7 @@ final class PartUpload {
         if (options.headers().keySet().stream().anyMatch(name -> name.matches("(?i).*-digest"))) {
             request = request.maxSilence(request.maxSilence().plusSeconds(size / MIN_VERIFIED_BYTES_PER_SECOND));
         }
-        return http.callNew(request, true, response -> ApiClient.parse(response, FileInfo.class));
+        return http.send(request, FileInfo.class);
     }
 
     /** Also works for a thread that was interrupted. If the upload is complete after all, it has no effect. */
@@ -215,30 +197,6 @@ final class PartUpload {
             if (wasInterrupted) {
                 Thread.currentThread().interrupt();
             }
-        }
-    }
-
-    /** For a server without uploads in parts. Without a temporary directory, a broken connection cannot be retried. */
-    private FileInfo storeWhole(byte[] beginning, InputStream rest) {
-        InputStream whole = new SequenceInputStream(new ByteArrayInputStream(beginning), new FilterInputStream(rest) {
-            @Override
-            public void close() {
-                // The caller owns the stream.
-            }
-        });
-        Path copy;
-        try {
-            copy = Files.createTempFile("moorage-", ".upload");
-        } catch (IOException e) {
-            return put.apply(RequestBody.once(whole));
-        }
-        try (OutputStream out = Files.newOutputStream(copy)) {
-            whole.transferTo(out);
-            return put.apply(RequestBody.of(copy));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        } finally {
-            delete(copy);
         }
     }
 }

@@ -38,7 +38,7 @@ final class ResumableUpload {
             Pattern.compile("(?i)Content-Type|If-Match|Repr-Digest|X-Moorage-Posix|X-Moorage-Meta-.*");
 
     /** Refusals that one request need not get. An upload is not found once a lifecycle rule has ended it. */
-    private static final Set<String> OF_PARTS_ONLY = Set.of("quota-exceeded", "not-found", ApiException.FORMER_RELEASE);
+    private static final Set<String> OF_PARTS_ONLY = Set.of("quota-exceeded", "not-found");
 
     private final Function<RequestBody, FileInfo> put;
     private final PartUpload parts;

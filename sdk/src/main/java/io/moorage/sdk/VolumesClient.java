@@ -107,7 +107,7 @@ public final class VolumesClient {
                 request("GET", name, "/unreadable").query("startAfter", startAfter), CheckReport.Unreadable.class);
     }
 
-    /** Like {@link #unreadable(String, String)}, for the current files below a directory. Earlier servers search the whole volume. */
+    /** Like {@link #unreadable(String, String)}, for the current files below a directory. */
     public CheckReport.Unreadable unreadable(String name, String directory, String startAfter) {
         return http.send(
                 request("GET", name, "/unreadable")

@@ -349,22 +349,12 @@ class RetriesTest {
         String problem = "{\"type\":\"https://moorage.io/problems/unavailable\",\"detail\":\"%s\"}";
         script.addAll(List.of(
                 page(503, problem.replace("%s", "no leader")),
-                page(503, problem.replace("%s", "volume 'v' is being restored to an earlier state")),
-                page(200, WRITTEN, "Content-Security-Policy", "sandbox; default-src 'none'")));
+                page(503, problem.replace("%s", "busy\",\"reason\":\"volume-busy")),
+                page(200, WRITTEN, AnswerOrigin.HEADER, "1")));
         api.keys("v").put("k", "a");
         List<String> sent = headers("X-Moorage-Session");
         assertThat(sent).hasSize(3).allMatch(session -> session.endsWith(" 0"));
         assertThat(sent.get(1)).isEqualTo(sent.get(0)).isNotEqualTo(sent.get(2));
-    }
-
-    @Test
-    void formerServersMissingSnapshotIsNoMissingKey() {
-        script.add(page(
-                404,
-                "{\"type\":\"https://moorage.io/problems/not-found\",\"detail\":\"volume 'v' has no snapshot 's'\"}"));
-        assertThatThrownBy(() -> api.keys("v").inSnapshot("s").get("k"))
-                .isInstanceOfSatisfying(
-                        ApiException.NotFound.class, e -> assertThat(e.code()).isEqualTo("snapshot-not-found"));
     }
 
     @Test
@@ -519,22 +509,19 @@ class RetriesTest {
     }
 
     @Test
-    void reasonDecidesAndElseTheTextOfAFormerServer() {
+    void reasonDecides() {
         script.addAll(List.of(
                 relayedProblem(503, "unavailable", "\"detail\":\"no leader\""),
                 relayedProblem(503, "unavailable", "\"detail\":\"reworded\",\"reason\":\"volume-busy\""),
-                relayedProblem(503, "unavailable", "\"detail\":\"volume 'v' is a clone that is not complete yet\""),
                 answer(200, WRITTEN)));
         api.keys("v").put("k", "a");
         List<String> numbers = headers("X-Moorage-Session");
-        assertThat(numbers.subList(1, 4)).startsWith(numbers.get(0)).doesNotHaveDuplicates();
+        assertThat(numbers.subList(1, 3)).startsWith(numbers.get(0)).doesNotHaveDuplicates();
 
-        for (String members : List.of("\"reason\":\"no-route\"", "\"detail\":\"no route has this path\"")) {
-            script.add(relayedProblem(404, "not-found", members));
-            assertThatThrownBy(() -> api.keys("v").get("k"))
-                    .isInstanceOf(ApiException.Invalid.class)
-                    .hasMessageContaining("check the URL");
-        }
+        script.add(relayedProblem(404, "not-found", "\"reason\":\"no-route\""));
+        assertThatThrownBy(() -> api.keys("v").get("k"))
+                .isInstanceOf(ApiException.Invalid.class)
+                .hasMessageContaining("check the URL");
     }
 
     @Test

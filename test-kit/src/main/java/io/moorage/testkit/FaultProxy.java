@@ -18,7 +18,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -99,8 +98,6 @@ public final class FaultProxy implements AutoCloseable {
     private final List<String> log = new CopyOnWriteArrayList<>();
     private volatile double faultRate;
     private volatile Runnable afterServer = () -> {};
-    private volatile UnaryOperator<String> requestLines = UnaryOperator.identity();
-    private volatile List<String> hiddenHeaders = List.of();
     private volatile @Nullable HttpMessage lastAnswer;
 
     /** It has no faults until {@link #setFaultRate} or {@link #script} is called. */
@@ -127,12 +124,6 @@ public final class FaultProxy implements AutoCloseable {
     /** Sets what runs whenever the server has answered, before the client learns of it. */
     public void afterServer(Runnable action) {
         afterServer = action;
-    }
-
-    /** Makes the server look like another release, by changing the first line of requests and dropping headers of answers. */
-    public void disguise(UnaryOperator<String> requestLine, String... droppedHeaders) {
-        requestLines = requestLine;
-        hiddenHeaders = List.of(droppedHeaders);
     }
 
     /** Returns each request so far with its fault, for the message of a failed test. */
@@ -229,16 +220,11 @@ public final class FaultProxy implements AutoCloseable {
     }
 
     private HttpMessage forward(HttpMessage request) throws IOException {
-        List<String> lines = new ArrayList<>(request.lines());
-        lines.set(0, requestLines.apply(lines.get(0)));
         HttpMessage answer;
         try (Socket server = new Socket(InetAddress.getLoopbackAddress(), serverPort)) {
-            new HttpMessage(lines, request.body()).with("Connection", "close").writeTo(server.getOutputStream());
+            request.with("Connection", "close").writeTo(server.getOutputStream());
             InputStream in = new BufferedInputStream(server.getInputStream());
             answer = HttpMessage.readHead(in).readBody(in, true).without("Connection");
-        }
-        for (String name : hiddenHeaders) {
-            answer = answer.without(name);
         }
         afterServer.run();
         return answer;

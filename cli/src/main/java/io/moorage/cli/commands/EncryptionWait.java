@@ -96,7 +96,7 @@ final class EncryptionWait {
         try {
             return ListedJob.allOf(client.jobs(name, kind, false)).stream().findFirst();
         } catch (ApiException e) {
-            // An older server or a missing right stays so, and each refusal would be a line in the audit log.
+            // A missing right stays missing, and each refusal would be a line in the audit log.
             mayListJobs = e instanceof ApiException.Unavailable;
             return Optional.empty();
         }

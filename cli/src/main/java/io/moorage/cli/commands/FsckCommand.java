@@ -6,9 +6,7 @@ import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.cli.Units;
 import io.moorage.protocol.ByteSize;
-import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.CheckReport;
-import io.moorage.sdk.model.ProblemDocument;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -138,11 +136,6 @@ public final class FsckCommand extends CliCommand {
             all = session.client()
                     .volumes()
                     .checkAllContents(volume, progress -> show(line, progress, ", which --quick leaves out"));
-        } catch (ApiException e) {
-            if (!e.code().equals(ProblemDocument.NO_ROUTE)) {
-                throw e;
-            }
-            return List.of("the contents were not read, because the API server runs an earlier release; use --quick");
         }
         session.info("read " + ByteSize.format(all.bytes()) + " of contents");
         if (all.badCopies() > 0) {

@@ -92,7 +92,7 @@ public final class JobsCommand extends CliCommand {
         } catch (ApiException e) {
             throw e.code().equals(ProblemDocument.NO_ROUTE) || e.code().equals("not-found")
                     ? e.withMessage(client.http().url()
-                            + " does not list jobs; upgrade the cluster, or name its port for administration with --api ("
+                            + " does not list jobs; name the cluster's port for administration with --api ("
                             + e.getMessage() + ")")
                     : e;
         }

@@ -108,7 +108,7 @@ public final class StatusCommand extends CliCommand {
         } catch (Failure | ApiException caught) {
             Failure e = Failure.from(caught);
             if (e.exitCode() != ExitCode.UNAVAILABLE) {
-                // An older server, or a user without the right.
+                // The user lacks the right, or this port does not list jobs.
                 return Jobs.NONE;
             }
             return new Jobs(
@@ -173,7 +173,7 @@ public final class StatusCommand extends CliCommand {
         report.publicVolumes().forEach((volume, why) -> session.print("Public: " + volume + ", " + why));
         report.ruleWarnings().forEach(warning -> session.print("Check " + warning));
         if (report.findings() == null) {
-            printWithoutFindings(report, jobs);
+            jobs.problems().forEach(problem -> session.print("Jobs: " + problem));
         } else {
             printFindings(session, report.findings());
         }
@@ -200,22 +200,6 @@ public final class StatusCommand extends CliCommand {
     /** Leaves a first word alone that may be a name or a field. */
     private static String capitalize(String text) {
         return text.matches("(?s)[a-z]+( .*)?") ? Character.toUpperCase(text.charAt(0)) + text.substring(1) : text;
-    }
-
-    /** Prints what is known if the API server is of an earlier release, or does not answer. */
-    private void printWithoutFindings(ClusterReport report, Jobs jobs) {
-        if (!report.spaceWarning().isEmpty()) {
-            session.print("Space is low: " + report.spaceWarning());
-        }
-        jobs.problems().forEach(problem -> session.print("Jobs: " + problem));
-        for (ClusterReport.ProcessReport process : report.nodes()) {
-            long aheadMs = process.hasReport() ? process.node().clockAheadMs() : 0;
-            if (aheadMs != 0) {
-                session.print("Clock: that of " + process.name() + " is "
-                        + Units.duration(Duration.ofMillis(aheadMs).abs()) + (aheadMs > 0 ? " ahead of" : " behind")
-                        + " the API server's; synchronize the clocks");
-            }
-        }
     }
 
     private static Table nodes(ClusterReport report) {

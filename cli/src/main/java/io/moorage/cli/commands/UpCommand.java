@@ -15,7 +15,6 @@ import io.moorage.cli.process.ManagedProcess;
 import io.moorage.protocol.errors.Reasons;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
@@ -159,10 +158,6 @@ public final class UpCommand extends CliCommand {
         new BackupPassword(directory).keepFirstCopy();
         if (foreground) {
             stopAtExit(cluster);
-        }
-        if (cluster.isAnythingRunning() && !Files.exists(cluster.kubeconfig())) {
-            session.info("Stopping the cluster, which an older version of moorage has started without encryption");
-            cluster.stop("TERM", session::warn);
         }
         LocalClusterClient client = session.clientOf(cluster);
         if (cluster.supervisor().isRunning() && client.isReady()) {

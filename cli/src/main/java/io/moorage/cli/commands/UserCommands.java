@@ -7,14 +7,12 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.Table;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.rest.AccessKey;
-import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.Items;
 import io.moorage.sdk.model.RequestRates;
 import io.moorage.sdk.model.UserInfo;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -169,34 +167,9 @@ public final class UserCommands extends CliCommand.Group {
 
         @Override
         protected ExitCode run() throws IOException {
-            try {
-                session.client().users().delete(name, force);
-            } catch (ApiException e) {
-                if (e.status() != 400) {
-                    throw e;
-                }
-                deleteOnEarlierServer();
-            }
+            session.client().users().delete(name, force);
             session.printAnswer(new Result(name, true), "user " + name + " is deleted");
             return ExitCode.DONE;
-        }
-
-        /** A server of an earlier release checks nothing, and the command can see only suspensions. */
-        private void deleteOnEarlierServer() throws IOException {
-            List<UserInfo> users = force ? List.of() : session.client().users().list();
-            Optional<String> warning = users.stream()
-                    .filter(user -> user.name().equals(name))
-                    .findFirst()
-                    .flatMap(user -> user.findDeletionWarning(users));
-            if (warning.isPresent()) {
-                throw Failure.of(
-                        ExitCode.CONFLICT,
-                        "nothing was deleted: " + warning.get() + "; keep the user, or delete it with --force");
-            }
-            session.client().users().delete(name);
-            if (!force) {
-                session.warn("this server is of an earlier release, and has not checked whether a Deny named the user");
-            }
         }
     }
 

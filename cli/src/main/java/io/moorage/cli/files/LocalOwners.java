@@ -4,7 +4,6 @@ import com.google.common.base.Utf8;
 import io.moorage.mount.linux.PosixAcls;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.errors.Reasons;
-import io.moorage.sdk.model.FileInfo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -31,7 +30,6 @@ public final class LocalOwners {
     static final String OWNERS = "owners";
     static final String ATTRIBUTES = "extended attributes";
     static final String NOT_MOUNTABLE = "the volume is not mountable (`moorage volume set VOLUME --mountable`)";
-    static final String FORMER_RELEASE = "the API server is of an earlier release";
 
     /** Java's view has only this namespace, and leaves it out of the names. */
     private static final String NAMESPACE = "user.";
@@ -185,13 +183,6 @@ public final class LocalOwners {
         }
         if (!ownership.attributes().isEmpty()) {
             transfers.addNotCarried(ATTRIBUTES, reason, path.toString());
-        }
-    }
-
-    /** Records a listed entry whose attributes the API server cannot send. */
-    void checkListed(FileInfo entry, String shown) {
-        if (isEnabled && Ownership.isFromFormerRelease(entry)) {
-            transfers.addNotCarried(ATTRIBUTES, FORMER_RELEASE, shown);
         }
     }
 

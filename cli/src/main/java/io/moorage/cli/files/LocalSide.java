@@ -196,13 +196,7 @@ public final class LocalSide implements SyncSide {
             plan.steps.forEach(download::print);
             return;
         }
-        download.write(
-                plan.changesMuch(),
-                writer -> plan.steps.forEach(step -> {
-                    owners.checkListed(
-                            step.item().info(), source.show(step.item().path()));
-                    writer.accept(step);
-                }));
+        download.write(plan.changesMuch(), writer -> plan.steps.forEach(writer::accept));
     }
 
     @Override

@@ -87,8 +87,8 @@ public final class LostFiles {
                 }
             }
         } catch (ApiException e) {
-            // Earlier servers lack the route, or refuse it to a grant for a prefix. A warning would come on every run.
-            if (e.status() == 0 || e.status() == 429 || (e.status() >= 500 && e.status() != 501)) {
+            // A user who may not list the directory would get a warning on every run.
+            if (e.status() == 0 || e.status() == 429 || e.status() >= 500) {
                 warn.accept("lost files in volume " + tops.get(0).volume()
                         + " are not mended, because they cannot be listed: " + e.getMessage());
             }

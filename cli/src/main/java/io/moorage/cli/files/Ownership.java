@@ -22,11 +22,6 @@ public record Ownership(long uid, long gid, Map<String, String> attributes) {
                         posix.uid(), posix.gid(), Objects.requireNonNullElse(posix.attributes(), Map.of())));
     }
 
-    /** Whether an entry of a mountable volume comes from an API server that neither takes owners nor sends attributes. */
-    static boolean isFromFormerRelease(FileInfo entry) {
-        return entry.posix() != null && entry.posix().attributes() == null;
-    }
-
     PosixOwner toOwner() {
         return new PosixOwner(uid, gid, attributes);
     }

@@ -90,13 +90,6 @@ public final class OwnershipUpload {
         FileInfo entry = put.apply((fits ? ownership : ownership.withoutAttributes()).toOwner());
         if (entry.posix() == null) {
             addUnwanted(source, ownership);
-        } else if (Ownership.isFromFormerRelease(entry)) {
-            if (!Ownership.of(entry).equals(Optional.of(ownership.withoutAttributes()))) {
-                transfers.addNotCarried(LocalOwners.OWNERS, LocalOwners.FORMER_RELEASE, source.toString());
-            }
-            if (!ownership.attributes().isEmpty()) {
-                transfers.addNotCarried(LocalOwners.ATTRIBUTES, LocalOwners.FORMER_RELEASE, source.toString());
-            }
         } else if (!fits) {
             transfers.addNotCarried(
                     LocalOwners.ATTRIBUTES,

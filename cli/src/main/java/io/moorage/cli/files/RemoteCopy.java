@@ -78,11 +78,7 @@ public final class RemoteCopy {
             transfers.addNotCarried(FIELDS, "you may not read all of them", "ask for s3:GetObjectTagging", source);
         } else if (!hasTags(present, wanted)
                 || (copy.s3() == null && !wanted.headers().isEmpty())) {
-            transfers.addNotCarried(
-                    FIELDS,
-                    "they are too long, or " + LocalOwners.FORMER_RELEASE,
-                    "copy these files with an S3 client",
-                    source);
+            transfers.addNotCarried(FIELDS, "they are too long", "copy these files with an S3 client", source);
         }
     }
 

@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 public final class ControlMessage {
     /** Request with settings. The answer has the MountInfo. */
     public static final String DESCRIBE = "describe";
-    /** As DESCRIBE. A former daemon refuses it, and would serve an exclusive mount as a shared one. */
+    /** As DESCRIBE. Only a holder of the last release sends it, for an exclusive mount. */
     public static final String DESCRIBE_EXCLUSIVE = "describe-exclusive";
-    /** As DESCRIBE. A former daemon refuses it, and would ignore {@link MountSettings#writingMachine}. */
+    /** As DESCRIBE. A daemon of the last release refuses it, because it would ignore {@link MountSettings#writingMachine}. */
     public static final String DESCRIBE_ONE_MACHINE = "describe-one-machine";
     /** Request with settings, facts and a descriptor. For a mount that is served already, it replaces the {@link ApiAccess}. */
     public static final String SERVE = "serve";

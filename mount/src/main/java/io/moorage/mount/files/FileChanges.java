@@ -4,7 +4,6 @@ import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.MountClient;
 import io.moorage.mount.remote.MountClock;
 import io.moorage.mount.remote.MountLease;
-import io.moorage.mount.remote.RemoteErrors;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.v1.CopyCall;
@@ -13,7 +12,6 @@ import io.moorage.protocol.v1.MountResponse;
 import io.moorage.protocol.v1.MountedFile;
 import io.moorage.protocol.v1.WriteCall;
 import io.moorage.protocol.v1.WriteRange;
-import java.nio.ByteBuffer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -150,10 +148,7 @@ final class FileChanges {
         writeBack.drain(caller, call.getToFileId());
         call.setModified(FileModes.timestamp(clock.now()));
         long session = sessionFor(caller, target);
-        return RemoteErrors.unlessUnknown(
-                        Errno.EOPNOTSUPP,
-                        () -> inodes.change(
-                                caller, session, MountRequest.newBuilder().setCopy(call), null))
+        return inodes.change(caller, session, MountRequest.newBuilder().setCopy(call), null)
                 .getLength();
     }
 
@@ -169,28 +164,6 @@ final class FileChanges {
                     caller,
                     sessionFor(caller, handle),
                     MountRequest.newBuilder().setWrite(call));
-            if (inode.stat().size() < size) {
-                writeLastByte(caller, handle, size);
-            }
         }
-    }
-
-    /** For a group before store format 12. */
-    private void writeLastByte(Caller caller, HandleTable.Handle handle, long size) {
-        WriteRange.Builder last = WriteRange.newBuilder().setOffset(size - 1).setLength(1);
-        WriteCall.Builder call =
-                WriteCall.newBuilder().setFileId(handle.inode.id()).addRanges(last);
-        apply(caller, handle, call, false, new MountClient.Payload() {
-            @Override
-            public long length() {
-                return 1;
-            }
-
-            @Override
-            public Reader open() {
-                ByteBuffer zero = ByteBuffer.allocate(1);
-                return buffer -> buffer.put(zero);
-            }
-        });
     }
 }

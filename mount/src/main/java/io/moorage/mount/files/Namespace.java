@@ -2,7 +2,6 @@ package io.moorage.mount.files;
 
 import com.google.protobuf.ByteString;
 import io.moorage.mount.linux.Errno;
-import io.moorage.mount.remote.RemoteErrors;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.v1.CreateCall;
 import io.moorage.protocol.v1.ExchangeCall;
@@ -131,14 +130,12 @@ final class Namespace {
     }
 
     Inode createUnnamed(Caller caller, CreateCall.Builder call) {
-        MountResponse response = RemoteErrors.unlessUnknown(
-                Errno.EOPNOTSUPP, () -> change(caller, MountRequest.newBuilder().setCreateUnnamed(call)));
+        MountResponse response = change(caller, MountRequest.newBuilder().setCreateUnnamed(call));
         return inodes.changed(response.getFile());
     }
 
     Inode link(Caller caller, LinkCall.Builder call) {
-        MountResponse response = RemoteErrors.unlessUnknown(
-                Errno.EPERM, () -> change(caller, MountRequest.newBuilder().setLink(call)));
+        MountResponse response = change(caller, MountRequest.newBuilder().setLink(call));
         Inode inode = added(call.getDirectoryId(), call.getName(), response.getFile());
         inode.usage.keepsAName();
         return inode;

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.moorage.mount.budget.WorkerShare;
 import io.moorage.mount.files.MountedTree.Shown;
 import io.moorage.mount.linux.Errno;
-import io.moorage.mount.remote.RemoteErrors;
 import io.moorage.mount.remote.Waiter;
 import io.moorage.protocol.errors.Overload;
 import io.moorage.protocol.tree.FileModes;
@@ -185,10 +184,8 @@ public final class VolumeFiles implements MountedTree {
                 .setFile(inodes.ref(fileId))
                 .setOffset(offset)
                 .setToHole(toHole);
-        return RemoteErrors.unlessUnknown(
-                        Errno.ENOSYS,
-                        () -> mount.client()
-                                .call(caller, MountRequest.newBuilder().setSeek(call)))
+        return mount.client()
+                .call(caller, MountRequest.newBuilder().setSeek(call))
                 .getLength();
     }
 

@@ -29,13 +29,12 @@ public record PageRefresh(
     /** A byte that a file has at an offset. */
     public record StoredByte(long offset, byte value) {}
 
-    /** A holder outlives upgrades of its daemon. So {@code to} comes last and is optional: without it, more pages are dropped. */
     static PageRefresh parse(ByteBuffer bytes) {
         long node = bytes.getLong();
         StoredByte awaited = parseByte(bytes);
         long from = bytes.getLong();
         StoredByte last = parseByte(bytes);
-        return new PageRefresh(node, awaited, from, bytes.hasRemaining() ? bytes.getLong() : END, last);
+        return new PageRefresh(node, awaited, from, bytes.getLong(), last);
     }
 
     private static @Nullable StoredByte parseByte(ByteBuffer bytes) {

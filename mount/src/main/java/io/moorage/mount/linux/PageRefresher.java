@@ -36,7 +36,7 @@ public final class PageRefresher implements AutoCloseable {
         return stateDirectory.resolve("holder.sock");
     }
 
-    /** For a daemon: has the holder send a refresh. Returns false if there is no holder, or one of a former release. */
+    /** For a daemon: has the holder send a refresh. Returns false if there is no holder. */
     static boolean ask(Path stateDirectory, Descriptor connection, PageRefresh refresh, BooleanSupplier isOutage) {
         try (UnixSocket holder = UnixSocket.connect(socketIn(stateDirectory))) {
             holder.send(refresh.toBytes(), connection);

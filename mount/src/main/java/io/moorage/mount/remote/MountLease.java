@@ -2,8 +2,8 @@ package io.moorage.mount.remote;
 
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.ChangeIds.ChangeId;
-import io.moorage.mount.state.MountCounters;
 import io.moorage.mount.state.MountCounters.Value;
+import io.moorage.mount.state.MountCounters;
 import io.moorage.protocol.errors.Overload;
 import io.moorage.protocol.v1.CloseSessionCall;
 import io.moorage.protocol.v1.DescribeCall;
@@ -113,13 +113,13 @@ public final class MountLease {
         return refusal;
     }
 
-    /** Asks for the state of a session, which needs only the right to read. A former release reports neither its end nor its progress. */
+    /** Asks for the state of a session, which needs only the right to read. */
     public static MountResponse describe(MountClient client, Waiter waiter, long session) {
         return client.call(
                 waiter, MountRequest.newBuilder().setSession(session).setDescribe(DescribeCall.getDefaultInstance()));
     }
 
-    /** Returns the progress of an exclusive session without changing anything; empty if the cluster does not tell. */
+    /** Returns the progress of an exclusive session without changing anything; empty if the session has ended. */
     public Optional<LogProgress> askForProgress(Waiter waiter) {
         long session = current();
         MountResponse response = describe(client, waiter, session);

@@ -6,7 +6,6 @@ import io.moorage.protocol.v1.MountResponse;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /** Turns the refusals of an API server into errno values. */
@@ -34,15 +33,6 @@ public final class RemoteErrors {
             warnings.accept(response.getMessage());
         }
         throw new Errno(errno, response.getMessage());
-    }
-
-    /** Makes a call that a former release or store format refuses with EINVAL, and gives the errno by which programs know to do without it. */
-    public static MountResponse unlessUnknown(int errno, Supplier<MountResponse> call) {
-        try {
-            return call.get();
-        } catch (Errno e) {
-            throw e.number() == Errno.EINVAL ? new Errno(errno, e.reason()) : e;
-        }
     }
 
     private static int errnoOf(MountError error) {

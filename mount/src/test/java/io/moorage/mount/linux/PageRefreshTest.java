@@ -8,14 +8,12 @@ import org.junit.jupiter.api.Test;
 
 class PageRefreshTest {
     @Test
-    void aMessageWithoutTheEndOfItsRangeDropsAllLaterPages() {
+    void aMessageIsReadAsItWasWritten() {
         StoredByte awaited = new StoredByte(5, (byte) 6);
         StoredByte last = new StoredByte(9000, (byte) 7);
         PageRefresh refresh = new PageRefresh(3, awaited, 4096, 8192, last);
         byte[] bytes = refresh.toBytes();
 
         assertThat(PageRefresh.parse(ByteBuffer.wrap(bytes))).isEqualTo(refresh);
-        assertThat(PageRefresh.parse(ByteBuffer.wrap(bytes, 0, 34)))
-                .isEqualTo(new PageRefresh(3, awaited, 4096, PageRefresh.END, last));
     }
 }

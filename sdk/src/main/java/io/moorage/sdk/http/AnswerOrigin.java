@@ -2,7 +2,6 @@ package io.moorage.sdk.http;
 
 import java.util.HexFormat;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.stream.Stream;
 import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpResponse;
 import org.jspecify.annotations.NullMarked;
@@ -22,8 +21,6 @@ public enum AnswerOrigin {
     UNKNOWN,
     /** The answer belongs to another request. */
     OTHER_REQUEST,
-    /** An API server from before {@link #HEADER}. It does not tell whether a gateway is on the way. */
-    FORMER_RELEASE,
     /** An API server behind a gateway, which may have sent it the request more than once. */
     RELAYED,
     /** The API server at the other end of this connection. */
@@ -35,7 +32,6 @@ public enum AnswerOrigin {
     public static final String REQUEST_ID = "X-Request-Id";
 
     private static final String ID_PREFIX = "call-";
-    private static final String FORMER_POLICY = "sandbox; default-src 'none'";
 
     /** Returns the request id for one attempt. */
     public static String newRequestId() {
@@ -43,7 +39,7 @@ public enum AnswerOrigin {
                 + HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextLong());
     }
 
-    static AnswerOrigin of(HttpResponse head, String path, String requestId, int localPort) {
+    static AnswerOrigin of(HttpResponse head, String requestId, int localPort) {
         String answeredId = value(head, REQUEST_ID);
         if (answeredId.startsWith(ID_PREFIX) && !answeredId.equals(requestId)) {
             return OTHER_REQUEST;
@@ -51,18 +47,7 @@ public enum AnswerOrigin {
         if (head.containsHeader(HEADER)) {
             return value(head, HEADER).equals(Integer.toString(localPort)) ? DIRECT : RELAYED;
         }
-        return hasFormerMark(head, path) ? FORMER_RELEASE : UNKNOWN;
-    }
-
-    private static boolean hasFormerMark(HttpResponse head, String path) {
-        String type = value(head, "Content-Type");
-        // Probes and the console had no such policy.
-        boolean lacksPolicy = path.startsWith("/storage/health/") || path.startsWith("/console/");
-        return head.containsHeader("X-Moorage-Version")
-                || Stream.of(head.getHeaders("Content-Security-Policy"))
-                        .anyMatch(policy -> policy.getValue().contains(FORMER_POLICY))
-                || type.startsWith("application/x-protobuf")
-                || (lacksPolicy && head.containsHeader(REQUEST_ID) && type.startsWith("application/json"));
+        return UNKNOWN;
     }
 
     private static String value(HttpResponse head, String name) {

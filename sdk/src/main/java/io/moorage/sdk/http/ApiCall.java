@@ -34,8 +34,7 @@ final class ApiCall<T> {
             "misdirected-request",
             "volume-not-found",
             "not-mountable",
-            ProblemDocument.NO_ROUTE,
-            ApiException.FORMER_RELEASE);
+            ProblemDocument.NO_ROUTE);
 
     /** The group decides these, and gives every copy of a numbered write the same result. */
     private static final Set<String> OF_GROUP = Set.of(
@@ -51,12 +50,8 @@ final class ApiCall<T> {
 
     /** The server that a request needs. */
     enum Server {
-        ANY_RELEASE,
-        /** The call fails at a server of a former release. */
-        CURRENT,
-        /** The call is retried at a server of a former release. */
-        AWAITS_CURRENT,
-        /** Any release. A gateway's 404 is not retried, because the gateway need not pass this path on. */
+        MOORAGE,
+        /** Moorage, on a path that a gateway need not pass on. So a gateway's 404 is not retried. */
         IF_ROUTED,
         /** Not Moorage. */
         OTHER
@@ -137,7 +132,7 @@ final class ApiCall<T> {
                 response = attempt.send(server, isInDoubt);
                 history.hasBeenAnswered = true;
                 if (response.origin().isMoorage()) {
-                    history.origin = response.origin();
+                    history.hasReachedMoorage = true;
                 }
                 if (response.status() / 100 == 2 && (response.origin().isMoorage() || expected == Server.OTHER)) {
                     keepSession();
@@ -232,7 +227,7 @@ final class ApiCall<T> {
                             client.url() + " does not serve " + error.problem().instance() + ": " + error.getMessage()
                                     + "; check the URL, and the release of the server");
         }
-        return FormerErrors.lacksSnapshot(request, error) ? error.withCode("snapshot-not-found") : error;
+        return error;
     }
 
     /** Returns an error that is worth a retry, and throws others. */
@@ -280,15 +275,6 @@ final class ApiCall<T> {
             throw last(refusal.withMessage(
                     refusal.getMessage() + "; " + settings.hints().forbidden()));
         }
-        boolean isFormer = !isDirect && response.origin() != AnswerOrigin.RELAYED;
-        if (isFormer
-                && refusal.code().equals("invalid-argument")
-                && (expected == Server.CURRENT || expected == Server.AWAITS_CURRENT)) {
-            if (expected == Server.CURRENT) {
-                throw last(ApiException.formerRelease(server.url()));
-            }
-            return ApiException.formerRelease(server.url());
-        }
         if ((status != 429 && status != 503) || refusal.code().equals("outcome-unknown")) {
             throw last(refusal);
         }
@@ -315,7 +301,7 @@ final class ApiCall<T> {
         boolean isWrongAddress = status < 500
                 && status != 408
                 && status != 429
-                && history.origin == AnswerOrigin.UNKNOWN
+                && !history.hasReachedMoorage
                 && !settings.waitsForFirstAnswer();
         if (isWrongAddress
                 || (status == 404 && expected == Server.IF_ROUTED)

@@ -52,8 +52,7 @@ public final class ApiClient implements AutoCloseable {
         /** By anything, also by a gateway. */
         volatile boolean hasBeenAnswered;
 
-        /** Of the latest answer of an API server. */
-        volatile AnswerOrigin origin = AnswerOrigin.UNKNOWN;
+        volatile boolean hasReachedMoorage;
     }
 
     private final Endpoint.Source source;
@@ -134,26 +133,7 @@ public final class ApiClient implements AutoCloseable {
     }
 
     /**
-     * Sends a request that the servers of former releases refuse as invalid.
-     *
-     * @param waitsForUpgrade whether to retry until a server of this release answers
-     * @throws ApiException.Unavailable with the code {@link ApiException#FORMER_RELEASE} if the server is of a former one
-     * @deprecated Internal to Moorage.
-     */
-    @Deprecated
-    public <T> T callNew(ApiRequest request, boolean waitsForUpgrade, Reader<T> reader) {
-        if (!waitsForUpgrade && history.origin == AnswerOrigin.FORMER_RELEASE) {
-            throw ApiException.formerRelease(url());
-        }
-        return call(
-                request,
-                reader,
-                waitsForUpgrade ? ApiCall.Server.AWAITS_CURRENT : ApiCall.Server.CURRENT,
-                Duration.ZERO);
-    }
-
-    /**
-     * Stores a batch, and sends the files again that a rate limit refuses. Fails as {@link #callNew} does at a server of a former release.
+     * Stores a batch, and sends the files again that a rate limit refuses.
      *
      * @param request numbered in steps, and without its body
      * @deprecated Internal to Moorage. Applications use {@link io.moorage.sdk.FilesClient#putAll}.
@@ -161,9 +141,6 @@ public final class ApiClient implements AutoCloseable {
     @Deprecated
     public List<FileBatch.Result> putBatch(
             ApiRequest request, List<FileBatch.Item> files, Reader<List<FileBatch.Result>> reader) {
-        if (history.origin == AnswerOrigin.FORMER_RELEASE) {
-            throw ApiException.formerRelease(url());
-        }
         history.paths.check(this, request);
         WriteSessions.Session session = sessions.take(request.sessionScope());
         try {
@@ -219,7 +196,7 @@ public final class ApiClient implements AutoCloseable {
             response.transferTo(OutputStream.nullOutputStream());
             return Optional.empty();
         };
-        ApiCall<Optional<T>> call = new ApiCall<>(this, request, reader, ApiCall.Server.ANY_RELEASE, Duration.ZERO);
+        ApiCall<Optional<T>> call = new ApiCall<>(this, request, reader, ApiCall.Server.MOORAGE, Duration.ZERO);
         try {
             return call.run(sessions);
         } catch (ApiException.NotFound e) {
@@ -312,7 +289,7 @@ public final class ApiClient implements AutoCloseable {
      */
     @Deprecated
     public <T> T resume(ApiRequest request, Reader<T> reader, Duration spent) {
-        return call(request, reader, ApiCall.Server.ANY_RELEASE, spent);
+        return call(request, reader, ApiCall.Server.MOORAGE, spent);
     }
 
     private <T> T call(ApiRequest request, Reader<T> reader, ApiCall.Server expected, Duration spent) {

@@ -294,7 +294,7 @@ public final class ApiConnection {
         try {
             ClassicHttpResponse head = exchange(request, length != 0);
             origin = AnswerOrigin.of(
-                    head, path, request.getFirstHeader(AnswerOrigin.REQUEST_ID).getValue(), socket.getLocalPort());
+                    head, request.getFirstHeader(AnswerOrigin.REQUEST_ID).getValue(), socket.getLocalPort());
             isReusable &= origin != AnswerOrigin.OTHER_REQUEST;
             return head;
         } catch (HttpException e) {

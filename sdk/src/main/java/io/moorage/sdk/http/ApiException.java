@@ -21,9 +21,6 @@ public class ApiException extends RuntimeException {
     /** Begins the code of an answer that no API server has sent. */
     private static final String FOREIGN = "http-";
 
-    /** The code of a request that the server cannot carry out, because it is of a former release. */
-    public static final String FORMER_RELEASE = "former-release";
-
     private final ProblemDocument problem;
 
     private ApiException(ProblemDocument problem, @Nullable Throwable cause) {
@@ -192,8 +189,7 @@ public class ApiException extends RuntimeException {
             detail = "the answer with HTTP status " + status + (detail.isEmpty() ? "" : " (" + detail + ")")
                     + " is not from Moorage; check the gateway, or is this the address of a Moorage API server?"
                     + (status / 100 == 2
-                            ? " A gateway must pass the header " + AnswerOrigin.HEADER
-                                    + ", or Content-Security-Policy of earlier releases, unchanged."
+                            ? " A gateway must pass the header " + AnswerOrigin.HEADER + " unchanged."
                             : "");
         }
         return of(
@@ -207,15 +203,7 @@ public class ApiException extends RuntimeException {
                         sent.currentVersion(),
                         sent.horizon(),
                         sent.mayHaveTakenEffect(),
-                        sent.reason() != null ? sent.reason() : FormerErrors.reasonOf(status, detail)),
-                null);
-    }
-
-    static ApiException formerRelease(String server) {
-        return new Unavailable(
-                local(
-                        FORMER_RELEASE,
-                        server + " is of a former release, which lacks this operation; upgrade all API servers"),
+                        sent.reason()),
                 null);
     }
 
@@ -230,7 +218,7 @@ public class ApiException extends RuntimeException {
         return switch (problem.status()) {
             case 0 ->
                 switch (problem.type()) {
-                    case "unavailable", FORMER_RELEASE -> new Unavailable(problem, cause);
+                    case "unavailable" -> new Unavailable(problem, cause);
                     case "invalid-argument" -> new Invalid(problem, cause);
                     default -> new ApiException(problem, cause);
                 };

@@ -55,10 +55,7 @@ final class BatchRounds {
                 sendLimitedFiles();
             }
         } catch (ApiException e) {
-            // A server that does not know "positions" refuses the field. The results then name the files that are left.
-            if (!keepsNumber || !e.code().equals("invalid-argument")) {
-                throw e.with(e.getMessage() + "; other files of the batch may have been stored", true);
-            }
+            throw e.with(e.getMessage() + "; other files of the batch may have been stored", true);
         }
         return List.copyOf(results.values());
     }
@@ -107,7 +104,7 @@ final class BatchRounds {
             return reader.read(response);
         };
         List<FileBatch.Result> answered = new ApiCall<>(
-                        client, request.json(batch), noting, ApiCall.Server.CURRENT, Duration.ZERO)
+                        client, request.json(batch), noting, ApiCall.Server.MOORAGE, Duration.ZERO)
                 .runIn(session, keepsNumber);
         if (answered.size() != indexes.size()) {
             String message =

@@ -14,7 +14,7 @@ import org.jspecify.annotations.NullMarked;
  * <p>Many gateways decode "%2F", merge slashes and resolve dots; nginx does if its proxy_pass has a path. A request for "users//" would
  * then act on "users/", and one with ".." on another volume. A wrong path in the client's URL misdirects every request.
  *
- * <p>So a path that is at risk is preceded by a GET of a harmless sample, for which no route exists. Servers of all releases report the path
+ * <p>So a path that is at risk is preceded by a GET of a harmless sample, for which no route exists. API servers report the path
  * that has arrived as the "instance" of their error. Ordinary names at a URL without a path cost no request.
  */
 @NullMarked
@@ -46,7 +46,7 @@ final class PathCheck {
         int query = request.path().indexOf('?');
         String path = query < 0 ? request.path() : request.path().substring(0, query);
         for (Risk risk : RISKS) {
-            if (risk.inPath.matcher(path).find() && !arrives(client, risk.sample, ApiCall.Server.ANY_RELEASE)) {
+            if (risk.inPath.matcher(path).find() && !arrives(client, risk.sample, ApiCall.Server.MOORAGE)) {
                 throw ApiException.invalid(
                         "the gateway at " + url + " would change the slashes or dots in " + path
                                 + ", so the request was not sent; choose another name, or let the gateway pass paths on unchanged");

@@ -33,7 +33,7 @@ public record ChangeEvent(
      *
      * @param next the {@code since} of the next page
      * @param horizon changes up to this version are no longer retained
-     * @param epoch when the volume was created, in ms since 1970; null from earlier releases
+     * @param epoch when the volume was created, in ms since 1970
      */
     public record Page(
             List<ChangeEvent> items,

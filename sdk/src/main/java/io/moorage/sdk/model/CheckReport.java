@@ -104,7 +104,7 @@ public record CheckReport(
      * @param badCopies copies and shards that are damaged or missing. The nodes repair them if they can
      * @param unverifiedExtents extents that may be unreadable, because nodes have not read their part
      * @param skipped nodes that have not read their part, and why
-     * @param progress null after the last part, and from servers of earlier releases
+     * @param progress null after the last part
      */
     public record Contents(
             long bytes,

@@ -67,7 +67,7 @@ public record FileInfo(
      * @param type file, directory, symlink, fifo or socket
      * @param mode in octal
      * @param modeInherited whether no client has chosen the mode
-     * @param attributes values in base64, by name; null if the server is too old to send them
+     * @param attributes values in base64, by name
      */
     public record Posix(
             String type,

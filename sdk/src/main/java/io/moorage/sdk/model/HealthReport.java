@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param freeing how much deleted data is still on the disks; "" if there is next to none
  * @param checks the progress of each running {@code fsck}
  * @param kubernetesUnreachable whether the API server that answers lacks its connection to the Kubernetes API
- * @param findings all that is wrong, the worst first; null if the server is too old to report it
+ * @param findings all that is wrong, the worst first; null if no API server has answered
  */
 @NullMarked
 public record HealthReport(
@@ -31,7 +31,7 @@ public record HealthReport(
         List<String> checks,
         boolean kubernetesUnreachable,
         @Omitted @Nullable List<Finding> findings) {
-    /** For a server that reports no findings. */
+    /** For a report without findings. */
     public HealthReport(
             String status,
             String reason,

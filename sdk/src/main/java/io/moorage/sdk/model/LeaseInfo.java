@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * A lease. When it ends, the keys that were put with it are deleted.
  *
  * @param keys only when one lease is shown
- * @param epoch when the volume was created, in ms since 1970; only when a lease is granted, and not from earlier releases
+ * @param epoch when the volume was created, in ms since 1970; only when a lease is granted
  */
 @NullMarked
 public record LeaseInfo(

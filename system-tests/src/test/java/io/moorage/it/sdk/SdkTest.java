@@ -21,7 +21,6 @@ import io.moorage.sdk.KeysClient;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.SnapshotsClient;
 import io.moorage.sdk.WriteOptions;
-import io.moorage.sdk.http.AnswerOrigin;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.RequestBody;
@@ -33,8 +32,8 @@ import io.moorage.sdk.model.KeyOperation;
 import io.moorage.sdk.model.KeyTransaction;
 import io.moorage.sdk.model.StateDifference;
 import io.moorage.sdk.model.StateRestore;
-import io.moorage.testkit.FaultProxy;
 import io.moorage.testkit.FaultProxy.Fault;
+import io.moorage.testkit.FaultProxy;
 import java.io.ByteArrayInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -239,28 +238,6 @@ class SdkTest {
                         .list(StoreLimits.UPLOADS, "", "", 10, CallOptions.DEFAULT)
                         .getEntriesList())
                 .isEmpty();
-    }
-
-    @Test
-    void formerServerGetsWholeFilesAndNoRepeatedDeletion() throws IOException {
-        try (FaultProxy gateway = new FaultProxy(cluster.server.port(), 1);
-                MoorageApi api = MoorageApi.connect(gateway.url(), TestUsers.ADMIN.id(), TestUsers.ADMIN.secret())) {
-            gateway.disguise(
-                    line -> line.replace("-upload", "-unknown").replace("=once", "=unknown"),
-                    AnswerOrigin.HEADER,
-                    "X-Moorage-Size");
-            FilesClient files = api.files(volume("former"));
-            byte[] data = content(9 << 20);
-            gateway.script(Fault.NONE, Fault.DROP_ANSWER, Fault.NONE, Fault.CUT_UNFRAMED);
-            files.putInParts("d/a", new ByteArrayInputStream(data), WriteOptions.ifAbsent());
-            assertThat(files.read("d/a")).isEqualTo(data);
-            gateway.script(Fault.DROP_ANSWER);
-            assertThatThrownBy(() -> files.deleteTree("d/"))
-                    .isInstanceOfSatisfying(
-                            ApiException.class,
-                            e -> assertThat(e.mayHaveTakenEffect()).isTrue());
-            assertThat(files.deleteTree("d/")).isZero();
-        }
     }
 
     @Test
