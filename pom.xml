@@ -52,8 +52,7 @@
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-    <!-- The sdk deprecates for applications what our other modules use. -->
-    <javac.lint>all,-deprecation,-processing,-serial,-try</javac.lint>
+    <javac.lint>all,-processing,-serial,-try</javac.lint>
     <test.jvm.options></test.jvm.options>
     <!-- The quick compiler's default code cache of 48 MB is too small for a fork that runs many classes. -->
     <test.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm>

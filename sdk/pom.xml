@@ -159,8 +159,7 @@
             <configuration>
               <doclint>all,-missing</doclint>
               <detectOfflineLinks>false</detectOfflineLinks>
-              <!-- Leaves out the plumbing, which is public only for our other modules. -->
-              <nodeprecated>true</nodeprecated>
+              <excludePackageNames>io.moorage.sdk.internal,io.moorage.sdk.internal.*</excludePackageNames>
               <use>false</use>
               <quiet>true</quiet>
             </configuration>

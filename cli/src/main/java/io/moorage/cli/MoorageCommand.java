@@ -38,7 +38,7 @@ import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.errors.Reasons;
 import io.moorage.sdk.http.ApiException;
-import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.internal.wire.Wire;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -52,13 +52,13 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.AutoComplete;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
+import picocli.CommandLine;
 
 /** The {@code moorage} command: parses arguments, runs a command, and reports its failure in one sentence. */
 @Command(

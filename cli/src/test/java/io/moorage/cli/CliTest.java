@@ -12,7 +12,7 @@ import com.sun.net.httpserver.HttpsServer;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.tls.PeerRole;
 import io.moorage.protocol.tls.TlsIdentity;
-import io.moorage.sdk.http.AnswerOrigin;
+import io.moorage.sdk.internal.wire.AnswerOrigin;
 import io.moorage.testkit.TestCertificates;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;

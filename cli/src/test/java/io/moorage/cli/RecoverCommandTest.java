@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.moorage.sdk.http.AnswerOrigin;
+import io.moorage.sdk.internal.wire.AnswerOrigin;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -89,7 +89,6 @@ class RecoverCommandTest {
                 new Console(InputStream.nullInputStream(), stream, stream, false), environment, arguments);
     }
 
-    @SuppressWarnings("deprecation") // The client accepts only answers with the mark of an API server.
     private static void reply(HttpExchange exchange, int status, String json) throws IOException {
         try (exchange) {
             String port = Integer.toString(exchange.getRemoteAddress().getPort());

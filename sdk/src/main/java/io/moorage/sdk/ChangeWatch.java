@@ -1,6 +1,7 @@
 package io.moorage.sdk;
 
 import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.internal.ApiErrors;
 import io.moorage.sdk.model.ChangeEvent;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -64,7 +65,7 @@ public final class ChangeWatch implements AutoCloseable {
      */
     public Optional<ChangeEvent> poll(Duration wait) {
         if (isClosed) {
-            throw ApiException.failed("the watch is closed", null);
+            throw ApiErrors.failed("the watch is closed", null);
         }
         long startedNanos = nanoTime.getAsLong();
         for (Duration left = Durations.left(wait, 0); fetched.isEmpty(); ) {

@@ -1,7 +1,7 @@
 package io.moorage.sdk;
 
-import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiRequest;
+import io.moorage.sdk.internal.RetryingClient;
 import io.moorage.sdk.model.CheckReport.Contents;
 import io.moorage.sdk.model.CheckReport.Progress;
 import io.moorage.sdk.model.CheckReport;
@@ -28,7 +28,7 @@ final class CheckParts {
 
     private static final int MAX_FAULTS = 1000;
 
-    private final ApiClient http;
+    private final RetryingClient http;
     private final String volume;
     private final Consumer<Progress> listener;
     private final LongSupplier nanoTime;
@@ -36,7 +36,7 @@ final class CheckParts {
     private String stage = "";
     private long stageStartNanos;
 
-    CheckParts(ApiClient http, String volume, Consumer<Progress> listener, LongSupplier nanoTime) {
+    CheckParts(RetryingClient http, String volume, Consumer<Progress> listener, LongSupplier nanoTime) {
         this.http = http;
         this.volume = volume;
         this.listener = listener;

@@ -2,6 +2,7 @@ package io.moorage.sdk;
 
 import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiRequest;
+import io.moorage.sdk.internal.RetryingClient;
 import io.moorage.sdk.model.BusiestNames;
 import io.moorage.sdk.model.GroupInfo;
 import io.moorage.sdk.model.HealthReport;
@@ -21,14 +22,14 @@ public final class ClusterClient {
     private static final String GROUPS = "/storage/groups";
     private static final Duration MEMBER_WAIT = Duration.ofSeconds(50);
 
-    private final ApiClient http;
+    private final RetryingClient http;
     private final Duration maxSilence;
 
-    ClusterClient(ApiClient http) {
+    ClusterClient(RetryingClient http) {
         this(http, Duration.ofSeconds(60));
     }
 
-    private ClusterClient(ApiClient http, Duration maxSilence) {
+    private ClusterClient(RetryingClient http, Duration maxSilence) {
         this.http = http;
         this.maxSilence = maxSilence;
     }

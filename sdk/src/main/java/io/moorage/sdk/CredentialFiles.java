@@ -1,7 +1,8 @@
 package io.moorage.sdk;
 
 import io.moorage.sdk.http.ApiException;
-import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.internal.ApiErrors;
+import io.moorage.sdk.internal.Endpoint;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -18,13 +19,11 @@ final class CredentialFiles implements Endpoint.Source {
     private static final int MAX_BYTES = 1 << 20;
 
     private final Supplier<Endpoint> reader;
-    private final boolean hasFixedToken;
     private final LongSupplier nanoTime;
     private volatile Endpoint last;
     private volatile long readNanos;
 
-    CredentialFiles(Supplier<Endpoint> reader, boolean hasFixedToken, LongSupplier nanoTime) {
-        this.hasFixedToken = hasFixedToken;
+    CredentialFiles(Supplier<Endpoint> reader, LongSupplier nanoTime) {
         this.reader = reader;
         this.nanoTime = nanoTime;
         this.last = reader.get();
@@ -34,11 +33,6 @@ final class CredentialFiles implements Endpoint.Source {
     @Override
     public Endpoint current() {
         return nanoTime.getAsLong() - readNanos < MAX_AGE_NANOS ? last : renewed();
-    }
-
-    @Override
-    public boolean hasFixedToken() {
-        return hasFixedToken;
     }
 
     @Override
@@ -72,7 +66,7 @@ final class CredentialFiles implements Endpoint.Source {
         try (InputStream in = Files.newInputStream(file)) {
             bytes = in.readNBytes(MAX_BYTES + 1);
         } catch (IOException e) {
-            throw ApiException.invalid(
+            throw ApiErrors.invalid(
                     file + " cannot be read (" + e + "); check the path, and that the Secret is mounted");
         }
         boolean isWide = bytes.length > 1 && (bytes[0] == (byte) 0xff || bytes[0] == (byte) 0xfe);
@@ -80,7 +74,7 @@ final class CredentialFiles implements Endpoint.Source {
                 .replace("\ufeff", "")
                 .strip();
         if (text.isEmpty() || bytes.length > MAX_BYTES) {
-            throw ApiException.invalid(file + " is empty or larger than 1 MiB; name the file with the credential");
+            throw ApiErrors.invalid(file + " is empty or larger than 1 MiB; name the file with the credential");
         }
         return text;
     }

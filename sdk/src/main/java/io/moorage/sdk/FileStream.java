@@ -1,10 +1,11 @@
 package io.moorage.sdk;
 
-import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.ApiResponse;
-import io.moorage.sdk.http.ArrayReadingStream;
+import io.moorage.sdk.internal.ApiErrors;
+import io.moorage.sdk.internal.RetryingClient;
+import io.moorage.sdk.internal.wire.ArrayReadingStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,7 +27,7 @@ public final class FileStream extends ArrayReadingStream {
 
     private static final Pattern CONTENT_RANGE = Pattern.compile("bytes (\\d{1,18})-\\d+/(\\d{1,18})");
 
-    private final ApiClient http;
+    private final RetryingClient http;
     private final ApiRequest request;
     private long position;
     private long end;
@@ -42,7 +43,7 @@ public final class FileStream extends ArrayReadingStream {
     private boolean knowsSize;
 
     FileStream(
-            ApiClient http,
+            RetryingClient http,
             ApiRequest request,
             long offset,
             long length,
@@ -116,7 +117,7 @@ public final class FileStream extends ArrayReadingStream {
                 .filter(tag -> tag.startsWith("\"" + sentVersion + "-"))
                 .orElse(etag);
         if ((version != null && version != sentVersion) || (etag != null && !etag.equals(sentEtag))) {
-            throw ApiException.conditionFailed("the entry has version " + sentVersion, sentVersion);
+            throw ApiErrors.conditionFailed("the entry has version " + sentVersion, sentVersion);
         }
         if (!opened.header("Content-Encoding").orElse("identity").equalsIgnoreCase("identity")) {
             throw unusable("is compressed, although the request forbids that");
@@ -150,7 +151,7 @@ public final class FileStream extends ArrayReadingStream {
     }
 
     private static ApiException unusable(String fault) {
-        return ApiException.failed(
+        return ApiErrors.failed(
                 "the answer " + fault + "; a gateway must pass the headers of a download unchanged", null);
     }
 
@@ -182,7 +183,7 @@ public final class FileStream extends ArrayReadingStream {
                         && !http.retryTime().isZero()
                         && Duration.ofNanos(System.nanoTime() - startedNanos).compareTo(http.retryTime()) > 0;
                 if (++failures == MAX_EMPTY_RESPONSES || isLate) {
-                    throw ApiException.unavailable(
+                    throw ApiErrors.unavailable(
                             "the download broke off at byte " + position + ": " + e.getMessage(), e);
                 }
             }

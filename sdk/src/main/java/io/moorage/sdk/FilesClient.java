@@ -4,6 +4,9 @@ import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.internal.ApiErrors;
+import io.moorage.sdk.internal.LocalFiles;
+import io.moorage.sdk.internal.RetryingClient;
 import io.moorage.sdk.model.FileBatch;
 import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.FileListing;
@@ -50,10 +53,10 @@ public final class FilesClient {
      */
     public record Query(String prefix, boolean recursive, boolean withContents, String startAfter, int limit) {}
 
-    private final ApiClient http;
+    private final RetryingClient http;
     private final VolumeView view;
 
-    FilesClient(ApiClient http, VolumeView view) {
+    FilesClient(RetryingClient http, VolumeView view) {
         this.http = http;
         this.view = view;
     }
@@ -99,7 +102,7 @@ public final class FilesClient {
     public FileInfo put(String key, RequestBody content, WriteOptions options) {
         Function<RequestBody, FileInfo> whole = body -> putWhole(key, body, options);
         // One request is authenticated once, but a token may expire between parts.
-        if (!ResumableUpload.suits(content, options) || http.hasFixedToken()) {
+        if (!ResumableUpload.suits(content, options) || http.settings().hasFixedToken()) {
             return whole.apply(content);
         }
         return new ResumableUpload(
@@ -140,7 +143,7 @@ public final class FilesClient {
     /** Appends to a file, and creates it if it is missing. Of the options it takes the condition and the content type. */
     public FileInfo append(String key, RequestBody content, WriteOptions options) {
         if (!Set.of("Content-Type", "If-Match").containsAll(options.headers().keySet())) {
-            throw ApiException.invalid("an append cannot set "
+            throw ApiErrors.invalid("an append cannot set "
                     + options.headers().keySet() + "; give only a condition and a content type");
         }
         return http.send(
@@ -213,7 +216,7 @@ public final class FilesClient {
     public FileStream openIfMatch(String key, long offset, long length, String etag) {
         Matcher version = VERSION_OF_ETAG.matcher(etag);
         if (!version.matches()) {
-            throw ApiException.invalid(
+            throw ApiErrors.invalid(
                     "etag '" + etag + "' is not one of Moorage; pass the etag of a FileInfo unchanged");
         }
         return open(key, offset, length, Long.valueOf(version.group(1)), version.group(2) == null ? null : etag);
@@ -221,10 +224,10 @@ public final class FilesClient {
 
     private FileStream open(String key, long offset, long length, @Nullable Long version, @Nullable String etag) {
         if (key.isEmpty() || key.endsWith("/")) {
-            throw ApiException.invalid("'" + key + "' names a directory; list it, or name a file");
+            throw ApiErrors.invalid("'" + key + "' names a directory; list it, or name a file");
         }
         if (offset < 0 || length < 0) {
-            throw ApiException.invalid(
+            throw ApiErrors.invalid(
                     "the range of " + length + " bytes at " + offset + " is negative; give 0 or more for both");
         }
         return new FileStream(http, request("GET", key), offset, length, version, etag);
@@ -322,11 +325,11 @@ public final class FilesClient {
      */
     public long deleteTree(String directory) {
         if (directory.isEmpty()) {
-            throw ApiException.invalid(
+            throw ApiErrors.invalid(
                     "the directory is empty text; name one, or call deleteAll to empty the whole volume");
         }
         if (!directory.endsWith("/")) {
-            throw ApiException.invalid("'" + directory + "' does not name a directory; add '/' to it");
+            throw ApiErrors.invalid("'" + directory + "' does not name a directory; add '/' to it");
         }
         return deleteBelow(directory);
     }
@@ -344,7 +347,7 @@ public final class FilesClient {
                 deleted += part.entries();
                 cursor = part.cursor();
             } catch (ApiException e) {
-                throw deleted == 0 ? e : e.withPossibleEffect();
+                throw deleted == 0 ? e : ApiErrors.withEffect(e, true);
             }
         }
         return deleted;

@@ -1,9 +1,10 @@
 package io.moorage.sdk;
 
-import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.internal.ApiErrors;
+import io.moorage.sdk.internal.RetryingClient;
 import io.moorage.sdk.model.ChangeEvent;
 import io.moorage.sdk.model.KeyComparison;
 import io.moorage.sdk.model.KeyEntry;
@@ -28,17 +29,17 @@ import org.jspecify.annotations.NullMarked;
 public final class KeysClient {
     private static final Duration MAX_SILENCE = Duration.ofMinutes(1);
 
-    private final ApiClient http;
+    private final RetryingClient http;
     private final VolumeView view;
 
     /** Of each request, besides the time for which it asks the server to wait. */
     private final Duration maxSilence;
 
-    KeysClient(ApiClient http, VolumeView view) {
+    KeysClient(RetryingClient http, VolumeView view) {
         this(http, view, MAX_SILENCE);
     }
 
-    private KeysClient(ApiClient http, VolumeView view, Duration maxSilence) {
+    private KeysClient(RetryingClient http, VolumeView view, Duration maxSilence) {
         this.http = http;
         this.view = view;
         this.maxSilence = maxSilence;
@@ -84,7 +85,7 @@ public final class KeysClient {
 
     private ApiRequest request(String method, String key) {
         if (key.isEmpty()) {
-            throw ApiException.invalid("the key is empty; give one of 1 to 1024 bytes");
+            throw ApiErrors.invalid("the key is empty; give one of 1 to 1024 bytes");
         }
         return request(method, "/kv/", "/" + ApiRequest.encodeKey(key));
     }

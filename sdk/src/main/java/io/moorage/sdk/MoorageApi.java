@@ -2,8 +2,10 @@ package io.moorage.sdk;
 
 import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiException;
-import io.moorage.sdk.http.ClientSettings;
-import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.internal.ApiErrors;
+import io.moorage.sdk.internal.ClientSettings;
+import io.moorage.sdk.internal.Endpoint;
+import io.moorage.sdk.internal.RetryingClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,15 +28,14 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class MoorageApi implements AutoCloseable {
-    private final ApiClient http;
+    private final RetryingClient http;
 
     /**
-     * Creates a client from its parts.
+     * Creates a client from its parts, for the other modules of Moorage.
      *
-     * @deprecated Internal to Moorage. Applications use {@link #builder}.
+     * @hidden
      */
-    @Deprecated
-    public MoorageApi(ApiClient http) {
+    public MoorageApi(RetryingClient http) {
         this.http = http;
     }
 
@@ -164,13 +165,13 @@ public final class MoorageApi implements AutoCloseable {
          */
         public MoorageApi build() {
             if (credentials.size() != 1) {
-                throw ApiException.invalid("the builder has " + credentials.size()
+                throw ApiErrors.invalid("the builder has " + credentials.size()
                         + " credentials; call exactly one of secret, accessKey, token and tokenFile");
             }
             Plan plan = new Plan(url, secret, authority, allowsHttp, credentials.get(0));
-            return new MoorageApi(new ApiClient(
-                    new CredentialFiles(plan::read, hasFixedToken, System::nanoTime),
-                    ClientSettings.DEFAULT.withRetryTime(retryTime)));
+            return new MoorageApi(new RetryingClient(
+                    new CredentialFiles(plan::read, System::nanoTime),
+                    ClientSettings.DEFAULT.withRetryTime(retryTime).withFixedToken(hasFixedToken)));
         }
     }
 
@@ -187,10 +188,10 @@ public final class MoorageApi implements AutoCloseable {
             } else if (secret != null) {
                 server = Endpoint.of(CredentialFiles.read(secret.resolve("restEndpoint")));
             } else {
-                throw ApiException.invalid("the builder has no URL; call url or secret");
+                throw ApiErrors.invalid("the builder has no URL; call url or secret");
             }
             if (!server.isEncrypted() && !server.isLoopback() && !allowsHttp) {
-                throw ApiException.invalid(
+                throw ApiErrors.invalid(
                         server
                                 + " would transmit the credentials unencrypted; use https://, or call allowHttp if you trust the whole network");
             }

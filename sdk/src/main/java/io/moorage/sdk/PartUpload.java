@@ -1,9 +1,10 @@
 package io.moorage.sdk;
 
-import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.internal.ApiErrors;
+import io.moorage.sdk.internal.RetryingClient;
 import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.FileParts;
 import java.io.IOException;
@@ -36,7 +37,7 @@ final class PartUpload {
 
     private static final Duration ABORT_TIME = Duration.ofSeconds(2);
 
-    private final ApiClient http;
+    private final RetryingClient http;
     private final ApiRequest post;
     private final WriteOptions options;
     private final Function<RequestBody, FileInfo> put;
@@ -53,7 +54,7 @@ final class PartUpload {
      * @param put stores the file with one request
      */
     PartUpload(
-            ApiClient http,
+            RetryingClient http,
             ApiRequest post,
             WriteOptions options,
             Function<RequestBody, FileInfo> put,
@@ -116,7 +117,7 @@ final class PartUpload {
             while (part.size() > 0) {
                 int number = versions.size() + 1;
                 if (number > MAX_PARTS) {
-                    throw ApiException.invalid(
+                    throw ApiErrors.invalid(
                             "the stream has more than " + size + " bytes; write it to a file, and put that");
                 }
                 ApiRequest request = upload.query("op", "upload-part").query("part", number);
@@ -170,7 +171,7 @@ final class PartUpload {
             return http.send(request, FileParts.Step.class);
         } catch (ApiException e) {
             // A part that may be stored does not matter if the content cannot be read.
-            throw e.getCause() instanceof UncheckedIOException unreadable ? unreadable : e.withoutEffect();
+            throw e.getCause() instanceof UncheckedIOException unreadable ? unreadable : ApiErrors.withEffect(e, false);
         }
     }
 

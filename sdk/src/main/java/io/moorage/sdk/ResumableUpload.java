@@ -1,8 +1,8 @@
 package io.moorage.sdk;
 
 import io.moorage.sdk.http.ApiException;
-import io.moorage.sdk.http.ArrayReadingStream;
 import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.internal.wire.ArrayReadingStream;
 import io.moorage.sdk.model.FileInfo;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,7 +1,7 @@
 package io.moorage.sdk;
 
-import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiRequest;
+import io.moorage.sdk.internal.RetryingClient;
 import io.moorage.sdk.model.SnapshotInfo;
 import io.moorage.sdk.model.StateDifference;
 import io.moorage.sdk.model.StateRestore;
@@ -28,10 +28,10 @@ public final class SnapshotsClient {
     /** Threads that name snapshots in the same millisecond get the following ones. */
     private static final AtomicLong LAST_NAMED_MS = new AtomicLong();
 
-    private final ApiClient http;
+    private final RetryingClient http;
     private final VolumeView view;
 
-    SnapshotsClient(ApiClient http, VolumeView view) {
+    SnapshotsClient(RetryingClient http, VolumeView view) {
         this.http = http;
         this.view = view;
     }

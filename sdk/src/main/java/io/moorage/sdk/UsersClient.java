@@ -1,7 +1,7 @@
 package io.moorage.sdk;
 
-import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiRequest;
+import io.moorage.sdk.internal.RetryingClient;
 import io.moorage.sdk.model.UserInfo;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -11,9 +11,9 @@ import org.jspecify.annotations.NullMarked;
 public final class UsersClient {
     private static final String PATH = "/storage/users";
 
-    private final ApiClient http;
+    private final RetryingClient http;
 
-    UsersClient(ApiClient http) {
+    UsersClient(RetryingClient http) {
         this.http = http;
     }
 

@@ -1,7 +1,7 @@
 package io.moorage.sdk;
 
-import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
+import io.moorage.sdk.internal.ApiErrors;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ record VolumeView(
     /** Encodes a name as one segment of a path. An empty one, or dots, would lead to another route. */
     static String segment(String field, String name) {
         if (name.isEmpty() || name.equals(".") || name.equals("..")) {
-            throw ApiException.invalid("the " + field + " is '" + name + "'; give its name");
+            throw ApiErrors.invalid("the " + field + " is '" + name + "'; give its name");
         }
         return ApiRequest.encode(name);
     }

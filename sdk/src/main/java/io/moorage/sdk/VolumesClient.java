@@ -2,6 +2,7 @@ package io.moorage.sdk;
 
 import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiRequest;
+import io.moorage.sdk.internal.RetryingClient;
 import io.moorage.sdk.model.CheckReport;
 import io.moorage.sdk.model.ExclusiveMountInfo;
 import io.moorage.sdk.model.LogMembers;
@@ -21,9 +22,9 @@ import org.jspecify.annotations.NullMarked;
 public final class VolumesClient {
     private static final String PATH = "/storage/volumes";
 
-    private final ApiClient http;
+    private final RetryingClient http;
 
-    VolumesClient(ApiClient http) {
+    VolumesClient(RetryingClient http) {
         this.http = http;
     }
 

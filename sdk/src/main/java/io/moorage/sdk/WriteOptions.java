@@ -1,9 +1,9 @@
 package io.moorage.sdk;
 
 import io.moorage.sdk.http.ApiRequest;
+import io.moorage.sdk.internal.wire.Wire;
 import io.moorage.sdk.model.PosixOwner;
 import io.moorage.sdk.model.S3Fields;
-import io.moorage.sdk.model.Wire;
 import io.moorage.sdk.model.WithValue;
 import java.util.Map;
 import java.util.TreeMap;

@@ -6,9 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.moorage.sdk.http.AnswerOrigin;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.internal.RetryingClient;
+import io.moorage.sdk.internal.wire.AnswerOrigin;
 import io.moorage.sdk.model.FileInfo;
 import java.io.ByteArrayOutputStream;
 import java.io.FilterInputStream;
@@ -137,7 +138,7 @@ class ResumableUploadProperties {
         Function<RequestBody, FileInfo> put =
                 body -> api.http().send(ApiRequest.of("PUT", "/f").onceIn("v").body(body), FileInfo.class);
         PartUpload upload =
-                new PartUpload(api.http(), ApiRequest.of("POST", "/f").onceIn("v"), WriteOptions.NONE, put, 0);
+                new PartUpload((RetryingClient) api.http(), ApiRequest.of("POST", "/f").onceIn("v"), WriteOptions.NONE, put, 0);
         assertThat(ResumableUpload.suits(content, WriteOptions.NONE)).isTrue();
         new ResumableUpload(put, upload, _ -> hasRoom, () -> nanos).store(new RequestBody() {
             @Override
@@ -259,9 +260,9 @@ class ResumableUploadProperties {
     void onlyATokenThatNothingRenewsIsFixed() {
         try (MoorageApi fixed =
                 MoorageApi.builder().url("http://127.0.0.1:1").token("t").build()) {
-            assertThat(fixed.http().hasFixedToken()).isTrue();
+            assertThat(((RetryingClient) fixed.http()).settings().hasFixedToken()).isTrue();
         }
-        assertThat(api.http().hasFixedToken()).isFalse();
+        assertThat(((RetryingClient) api.http()).settings().hasFixedToken()).isFalse();
     }
 
     @Example

@@ -8,10 +8,11 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
-import io.moorage.sdk.http.AnswerOrigin;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.internal.RetryingClient;
+import io.moorage.sdk.internal.wire.AnswerOrigin;
 import io.moorage.sdk.model.CheckReport;
 import io.moorage.sdk.model.FileBatch;
 import java.io.ByteArrayInputStream;
@@ -125,7 +126,7 @@ class RetriesTest {
         HttpHandler step = answer(200, "{\"upload\":\"u\",\"version\":\"1\"}");
         script.addAll(List.of(step, step, HttpExchange::close, step, step, answer(200, WRITTEN)));
         int part = PartUpload.partBytes(1);
-        new PartUpload(api.http(), ApiRequest.of("POST", "/f").onceIn("v"), WriteOptions.NONE, body -> null, 0)
+        new PartUpload((RetryingClient) api.http(), ApiRequest.of("POST", "/f").onceIn("v"), WriteOptions.NONE, body -> null, 0)
                 .store(new ByteArrayInputStream(new byte[2 * part + 5]));
         assertThat(headers("Content-Length").subList(1, 5)).containsExactly("" + part, "" + part, "" + part, "5");
     }

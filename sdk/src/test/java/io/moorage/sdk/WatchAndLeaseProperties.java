@@ -3,6 +3,7 @@ package io.moorage.sdk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.internal.ApiErrors;
 import io.moorage.sdk.model.ChangeEvent;
 import io.moorage.sdk.model.LeaseInfo;
 import io.moorage.sdk.model.WithValue;
@@ -49,7 +50,7 @@ class WatchAndLeaseProperties {
         ChangeWatch.Feed feed = (position, wait, slack) -> {
             assertThat(wait).as("well within a gateway's timeout of 15 s").isLessThanOrEqualTo(Duration.ofSeconds(10));
             if (random.nextInt(4) == 0) {
-                throw ApiException.unavailable("away", null);
+                throw ApiErrors.unavailable("away", null);
             }
             int from = Integer.parseInt(position.replace("@7", ""));
             int to = from + random.nextInt(4);
@@ -92,7 +93,7 @@ class WatchAndLeaseProperties {
             boolean isRenewed = endNanos[0] == nowNanos + ttlNanos;
             nowNanos += random.nextLong(ttlNanos / 3);
             if (!isRenewed || random.nextInt(4) == 0) {
-                throw ApiException.unavailable("away", null);
+                throw ApiErrors.unavailable("away", null);
             }
         };
         RenewedLease lease = new RenewedLease(lease(3000), nowNanos, renewal, () -> {}, () -> nowNanos);

@@ -11,7 +11,7 @@ import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.Clients;
 import io.moorage.sdk.FilesClient;
 import io.moorage.sdk.MoorageApi;
-import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.internal.Endpoint;
 import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.FileListing;
 import io.moorage.testkit.DiskDamage;

@@ -15,7 +15,7 @@ import io.moorage.protocol.config.Documents;
 import io.moorage.protocol.config.WholeNumbers;
 import io.moorage.protocol.text.DurationText;
 import io.moorage.protocol.v1.Consistency;
-import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.internal.wire.Wire;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -6,7 +6,7 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.limits.RequestAllowance;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.v1.ErrorCode;
-import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.internal.wire.Wire;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

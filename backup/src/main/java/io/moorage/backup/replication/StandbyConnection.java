@@ -13,9 +13,10 @@ import io.moorage.protocol.v1.StandbyResponse;
 import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
-import io.moorage.sdk.http.ClientSettings;
-import io.moorage.sdk.http.Endpoint;
 import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.internal.ClientSettings;
+import io.moorage.sdk.internal.Endpoint;
+import io.moorage.sdk.internal.RetryingClient;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -42,6 +43,7 @@ public final class StandbyConnection implements StandbyTarget.Transport {
     /** The job repeats a round that has failed. */
     private static final ClientSettings SETTINGS = new ClientSettings(
             Duration.ZERO,
+            false,
             false,
             "moorage-replication",
             new ClientSettings.Hints(
@@ -71,7 +73,7 @@ public final class StandbyConnection implements StandbyTarget.Transport {
                 .withKey(id, secret)
                 .trusting(credentials.getOrDefault(Credential.CA_CERTIFICATES, ""))
                 .withRemedy("check the Secret of the site");
-        this.http = CLIENTS.get(site, key -> new ApiClient(() -> key, SETTINGS));
+        this.http = CLIENTS.get(site, key -> new RetryingClient(() -> key, SETTINGS));
         this.authority = URI.create(site.url()).getAuthority().replaceFirst(".*@", "");
         this.path = "/storage/volumes/" + volume + "/replication";
     }

@@ -7,8 +7,9 @@ import io.moorage.objectstore.TargetLocation.Credential;
 import io.moorage.protocol.v1.StandbyRequest;
 import io.moorage.sdk.http.ApiClient;
 import io.moorage.sdk.http.ApiRequest;
-import io.moorage.sdk.http.ClientSettings;
-import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.internal.ClientSettings;
+import io.moorage.sdk.internal.Endpoint;
+import io.moorage.sdk.internal.RetryingClient;
 import io.moorage.testkit.EndlessServer;
 import java.io.IOException;
 import java.io.InputStream;
@@ -58,7 +59,7 @@ class StandbyConnectionTest {
 
     private static void assertDripFails(String head, String message) throws IOException {
         try (EndlessServer site = new EndlessServer(head, "a", DRIP);
-                ApiClient client = new ApiClient(
+                ApiClient client = new RetryingClient(
                         () -> Endpoint.of(site.endpoint()), ClientSettings.DEFAULT.withRetryTime(Duration.ZERO))) {
             ApiRequest request = ApiRequest.of("GET", "/").maxSilence(SHORT);
             assertThatThrownBy(() -> client.call(request, response -> StandbyConnection.read(response, SHORT)))

@@ -7,7 +7,7 @@ import io.moorage.cli.Failure;
 import io.moorage.cli.process.PortPlan;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.protocol.BuildVersion;
-import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.internal.wire.Wire;
 import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.file.Files;

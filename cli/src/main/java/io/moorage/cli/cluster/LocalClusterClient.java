@@ -15,7 +15,9 @@ import io.moorage.sdk.ClusterClient;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.ApiRequest;
-import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.internal.ClientSettings;
+import io.moorage.sdk.internal.Endpoint;
+import io.moorage.sdk.internal.RetryingClient;
 import io.moorage.sdk.model.HealthReport;
 import io.moorage.sdk.model.NodeStatus;
 import java.io.IOException;
@@ -86,16 +88,16 @@ public final class LocalClusterClient {
     private static final class CachedClient {
         private final String remedy;
         private Endpoint server;
-        private MoorageApi client;
+        private RetryingClient client;
 
         CachedClient(String remedy) {
             this.remedy = remedy;
         }
 
-        MoorageApi of(Endpoint present) {
+        RetryingClient of(Endpoint present) {
             if (!present.equals(server)) {
                 server = present;
-                client = Clients.of(present, Duration.ZERO, remedy);
+                client = Clients.http(present, Duration.ZERO, remedy, ClientSettings.DEFAULT.guard());
             }
             return client;
         }
@@ -115,10 +117,7 @@ public final class LocalClusterClient {
 
     private JsonNode kubernetes(ApiRequest request) throws IOException {
         try {
-            return kubernetes
-                    .of(cluster.kubernetes())
-                    .http()
-                    .sendToOther(request.maxSilence(maxSilence), JsonNode.class);
+            return kubernetes.of(cluster.kubernetes()).sendToOther(request.maxSilence(maxSilence), JsonNode.class);
         } catch (Failure | ApiException caught) {
             Failure e = Failure.from(caught);
             boolean hasEnded = e.exitCode() == ExitCode.UNAVAILABLE
@@ -131,7 +130,7 @@ public final class LocalClusterClient {
 
     private <T> T probe(Duration timeout, Function<ClusterClient, T> call) throws IOException {
         try {
-            return call.apply(api.of(cluster.api()).cluster().probing(timeout));
+            return call.apply(new MoorageApi(api.of(cluster.api())).cluster().probing(timeout));
         } catch (ApiException e) {
             throw Failure.of(e);
         }

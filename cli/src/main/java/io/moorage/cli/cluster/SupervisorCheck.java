@@ -3,7 +3,7 @@ package io.moorage.cli.cluster;
 import io.moorage.cli.ExitCode;
 import io.moorage.cli.Failure;
 import io.moorage.sdk.http.ApiRequest;
-import io.moorage.sdk.http.ClientSettings;
+import io.moorage.sdk.internal.ClientSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -15,6 +15,7 @@ import io.moorage.cli.files.VolumeSide;
 import io.moorage.sdk.FilesClient;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.internal.ApiErrors;
 import io.moorage.sdk.model.FileInfo;
 import io.moorage.sdk.model.FileListing;
 import java.io.IOException;
@@ -358,7 +359,7 @@ public final class ChangeCommands {
                 }
                 return ExitCode.DONE;
             } catch (ApiException.ConditionFailed e) {
-                throw e.withMessage(ends.describeTaken());
+                throw ApiErrors.withMessage(e, ends.describeTaken());
             }
         }
     }

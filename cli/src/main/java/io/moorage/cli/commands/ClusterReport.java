@@ -18,7 +18,7 @@ import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;
-import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.internal.Endpoint;
 import io.moorage.sdk.model.Finding;
 import io.moorage.sdk.model.HealthReport;
 import io.moorage.sdk.model.NodeStatus;

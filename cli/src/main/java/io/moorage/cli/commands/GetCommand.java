@@ -11,7 +11,7 @@ import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.TransferRun;
 import io.moorage.cli.files.TreeSync;
-import io.moorage.sdk.LocalFiles;
+import io.moorage.sdk.internal.LocalFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

@@ -10,6 +10,7 @@ import io.moorage.cli.TerminalText;
 import io.moorage.protocol.ByteSize;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.internal.ApiErrors;
 import io.moorage.sdk.model.JobInfo;
 import io.moorage.sdk.model.ProblemDocument;
 import java.io.IOException;
@@ -91,7 +92,7 @@ public final class JobsCommand extends CliCommand {
             return client.cluster().jobs(volume, kind, all);
         } catch (ApiException e) {
             throw e.code().equals(ProblemDocument.NO_ROUTE) || e.code().equals("not-found")
-                    ? e.withMessage(client.http().url()
+                    ? ApiErrors.withMessage(e, client.http().url()
                             + " does not list jobs; name the cluster's port for administration with --api ("
                             + e.getMessage() + ")")
                     : e;

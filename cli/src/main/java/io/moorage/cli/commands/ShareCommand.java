@@ -9,7 +9,7 @@ import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiRequest;
-import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.internal.Endpoint;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

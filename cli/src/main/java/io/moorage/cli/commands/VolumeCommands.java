@@ -12,6 +12,7 @@ import io.moorage.protocol.ByteSize;
 import io.moorage.sdk.VolumesClient;
 import io.moorage.sdk.http.ApiClient.Answer;
 import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.internal.ApiErrors;
 import io.moorage.sdk.model.BucketRules;
 import io.moorage.sdk.model.CheckReport;
 import io.moorage.sdk.model.NewVolume;
@@ -432,7 +433,8 @@ public final class VolumeCommands extends CliCommand.Group {
                 remaining = session.client().volumes().delete(name, force).orElse(null);
             } catch (ApiException e) {
                 throw e.code().equals("not-empty")
-                        ? e.withMessage(
+                        ? ApiErrors.withMessage(
+                                e,
                                 e.getMessage()
                                         + "; --force deletes the volume with everything in it, unless Object Lock protects a version")
                         : e;

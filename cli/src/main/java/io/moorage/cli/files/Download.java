@@ -10,6 +10,7 @@ import io.moorage.protocol.Hashes;
 import io.moorage.protocol.tree.PosixMetadata;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.internal.ApiErrors;
 import io.moorage.sdk.model.FileInfo;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -258,9 +259,9 @@ public final class Download {
                 progress.moved(count);
             }
         } catch (ApiException.ConditionFailed e) {
-            throw e.withMessage(source.path + " was replaced while it was read; get it again");
+            throw ApiErrors.withMessage(e, source.path + " was replaced while it was read; get it again");
         } catch (ApiException.NotFound e) {
-            throw e.code().equals("not-found") ? e.withMessage(source.path + " was removed while it was read") : e;
+            throw e.code().equals("not-found") ? ApiErrors.withMessage(e, source.path + " was removed while it was read") : e;
         }
         check(source.path, source.entry, received, digest);
     }

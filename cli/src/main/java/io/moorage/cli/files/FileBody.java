@@ -1,7 +1,7 @@
 package io.moorage.cli.files;
 
-import io.moorage.sdk.http.ArrayReadingStream;
 import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.internal.wire.ArrayReadingStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -4,7 +4,7 @@ import com.google.common.collect.Iterators;
 import io.moorage.cli.files.Scratch.Block;
 import io.moorage.protocol.memory.MemoryLimit;
 import io.moorage.protocol.memory.ProcessSize;
-import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.internal.wire.Wire;
 import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.moorage.cli.kubelet;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.moorage.cli.process.ProcessFiles;
 import io.moorage.localkubernetes.server.PrivateFiles;
-import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.internal.wire.Wire;
 import java.io.CharConversionException;
 import java.io.IOException;
 import java.nio.file.Files;

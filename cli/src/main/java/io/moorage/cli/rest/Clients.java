@@ -2,9 +2,9 @@ package io.moorage.cli.rest;
 
 import io.moorage.protocol.tls.CaCertificates;
 import io.moorage.sdk.MoorageApi;
-import io.moorage.sdk.http.ApiClient;
-import io.moorage.sdk.http.ClientSettings;
-import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.internal.ClientSettings;
+import io.moorage.sdk.internal.Endpoint;
+import io.moorage.sdk.internal.RetryingClient;
 import java.time.Duration;
 import org.jspecify.annotations.NullMarked;
 
@@ -19,14 +19,18 @@ public final class Clients {
     }
 
     public static MoorageApi of(Endpoint server, Duration retryTime, String remedy, ClientSettings.Guard guard) {
+        return new MoorageApi(http(server, retryTime, remedy, guard));
+    }
+
+    public static RetryingClient http(Endpoint server, Duration retryTime, String remedy, ClientSettings.Guard guard) {
         ClientSettings.Hints hints = new ClientSettings.Hints(
                 remedy,
                 "name its CA with MOORAGE_CA_FILE",
                 "MOORAGE_CA_FILE must name a PEM file",
                 "`moorage whoami` shows what you may do");
-        return new MoorageApi(new ApiClient(
+        return new RetryingClient(
                 () -> server,
-                new ClientSettings(retryTime, false, "moorage-cli", hints, guard, CaCertificates::context)));
+                new ClientSettings(retryTime, false, false, "moorage-cli", hints, guard, CaCertificates::context));
     }
 
     public static Endpoint withKey(Endpoint server, AccessKey key, String remedy) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.moorage.sdk.http.ApiException;
+import io.moorage.sdk.internal.ApiErrors;
 import java.io.InterruptedIOException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
@@ -35,8 +36,8 @@ class UploadsInPartsTest {
 
     @Test
     void aFailedAbortIsReported() {
-        ApiException failure = ApiException.failed("broken", null);
-        failure.addSuppressed(ApiException.failed("not aborted", null));
+        ApiException failure = ApiErrors.failed("broken", null);
+        failure.addSuppressed(ApiErrors.failed("not aborted", null));
 
         assertThatThrownBy(() -> uploads.run(() -> {
                     throw failure;

@@ -9,7 +9,7 @@ import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.InternalRequest;
 import io.moorage.api.security.Principal;
 import io.moorage.sdk.http.ApiException;
-import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.internal.wire.Wire;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.StringReader;

@@ -2,7 +2,7 @@ package io.moorage.console.web;
 
 import io.moorage.api.errors.Problem;
 import io.moorage.protocol.Hashes;
-import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.internal.wire.Wire;
 import java.io.IOException;
 import java.util.HexFormat;
 import org.jspecify.annotations.NullMarked;

@@ -2,12 +2,12 @@ package io.moorage.console.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.sdk.internal.wire.Wire;
 import io.moorage.sdk.model.ClusterState;
 import io.moorage.sdk.model.HealthReport;
 import io.moorage.sdk.model.NodeStatus;
-import io.moorage.sdk.model.TrafficReport;
 import io.moorage.sdk.model.TrafficReport.Growth;
-import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.model.TrafficReport;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
  * @param url http://HOST:PORT or https://HOST:PORT
  * @param certificateAuthority the only trusted CAs, in PEM; empty for those of the JDK
  * @param authorization value of the Authorization header, such as "Bearer TOKEN"
- * @param portOwner as {@link io.moorage.sdk.http.PortOwner#encode} gives it; empty if any program at the address gets the credentials
+ * @param portOwner as {@link io.moorage.sdk.internal.PortOwner#encode} gives it; empty if any program at the address gets the credentials
  */
 @NullMarked
 public record ApiAccess(String url, String certificateAuthority, String authorization, String portOwner) {

@@ -1,9 +1,7 @@
 package io.moorage.sdk.http;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.moorage.sdk.internal.wire.ProblemDocuments;
 import io.moorage.sdk.model.ProblemDocument;
-import io.moorage.sdk.model.Wire;
-import java.io.IOException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -14,12 +12,6 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 public class ApiException extends RuntimeException {
     private static final long serialVersionUID = 1L;
-    private static final int MAX_DETAIL_LENGTH = 2000;
-
-    private static final String MOORAGE = "https://moorage.io/problems/";
-
-    /** Begins the code of an answer that no API server has sent. */
-    private static final String FOREIGN = "http-";
 
     private final ProblemDocument problem;
 
@@ -110,49 +102,9 @@ public class ApiException extends RuntimeException {
         }
     }
 
-    /**
-     * Describes a request that this client refuses to send.
-     *
-     * @deprecated Internal to Moorage.
-     */
-    @Deprecated
-    public static ApiException invalid(String message) {
-        return new Invalid(local("invalid-argument", message), null);
-    }
-
-    /**
-     * Describes a call that got no answer.
-     *
-     * @deprecated Internal to Moorage.
-     */
-    @Deprecated
-    public static ApiException unavailable(String message, @Nullable Throwable cause) {
-        return new Unavailable(local("unavailable", message), cause);
-    }
-
-    /**
-     * Describes an answer that has another version than the request has demanded.
-     *
-     * @deprecated Internal to Moorage.
-     */
-    @Deprecated
-    public static ApiException conditionFailed(String message, long currentVersion) {
-        return new ConditionFailed(
-                new ProblemDocument("precondition-failed", "", 412, message, "", "", currentVersion, null, null), null);
-    }
-
-    /**
-     * Describes a failure of this client that has no subclass.
-     *
-     * @deprecated Internal to Moorage.
-     */
-    @Deprecated
-    public static ApiException failed(String message, @Nullable Throwable cause) {
-        return new ApiException(local("failed", message), cause);
-    }
-
-    private static ProblemDocument local(String code, String message) {
-        return new ProblemDocument(code, "", 0, message, "", "", null, null, null);
+    /** Describes a request that this client refuses to send. */
+    static ApiException invalid(String message) {
+        return new Invalid(ProblemDocuments.local("invalid-argument", message), null);
     }
 
     /**
@@ -160,55 +112,12 @@ public class ApiException extends RuntimeException {
      * volume: the result is then {@link Invalid}, {@link Denied} or {@link Unavailable}, with a code such as http-404.
      */
     public static ApiException of(int status, byte[] body, String requestId) {
-        return read(status, body, requestId, FOREIGN);
+        return of(ProblemDocuments.read(status, body, requestId, ProblemDocuments.FOREIGN), null);
     }
 
-    /** Like {@link #of(int, byte[], String)}, for a response whose status is known to be true, such as a Status of Kubernetes. */
-    static ApiException ofTrusted(int status, byte[] body, String requestId) {
-        return read(status, body, requestId, "status-");
-    }
-
-    private static ApiException read(int status, byte[] body, String requestId, String otherCode) {
-        ProblemDocument sent = local(otherCode + status, "");
-        try {
-            JsonNode json = Wire.JSON.readTree(body);
-            sent = json.path("type").asText().startsWith(MOORAGE)
-                    ? Wire.JSON.treeToValue(json, ProblemDocument.class)
-                    : local(
-                            sent.type(),
-                            json.path("message")
-                                    .asText(json.path("detail")
-                                            .asText(json.path("reason").asText(""))));
-        } catch (IOException e) {
-            // The status has to suffice.
-        }
-        String detail = sent.detail().length() > MAX_DETAIL_LENGTH
-                ? sent.detail().substring(0, MAX_DETAIL_LENGTH) + "…"
-                : sent.detail();
-        if (sent.type().startsWith(FOREIGN)) {
-            detail = "the answer with HTTP status " + status + (detail.isEmpty() ? "" : " (" + detail + ")")
-                    + " is not from Moorage; check the gateway, or is this the address of a Moorage API server?"
-                    + (status / 100 == 2
-                            ? " A gateway must pass the header " + AnswerOrigin.HEADER + " unchanged."
-                            : "");
-        }
-        return of(
-                new ProblemDocument(
-                        sent.type(),
-                        sent.title(),
-                        status,
-                        detail.isEmpty() ? "the server answered with HTTP status " + status : detail,
-                        sent.instance(),
-                        sent.requestId().isEmpty() ? requestId : sent.requestId(),
-                        sent.currentVersion(),
-                        sent.horizon(),
-                        sent.mayHaveTakenEffect(),
-                        sent.reason()),
-                null);
-    }
-
-    private static ApiException of(ProblemDocument problem, @Nullable Throwable cause) {
-        if (problem.type().startsWith(FOREIGN)) {
+    /** Returns the subclass that fits the status and the type of a problem. */
+    public static ApiException of(ProblemDocument problem, @Nullable Throwable cause) {
+        if (problem.type().startsWith(ProblemDocuments.FOREIGN)) {
             return switch (problem.status()) {
                 case 400, 411, 413, 414, 431 -> new Invalid(problem, cause);
                 case 401, 403, 407 -> new Denied(problem, cause);
@@ -225,7 +134,7 @@ public class ApiException extends RuntimeException {
             case 400, 405, 411, 413, 415, 416, 431 -> new Invalid(problem, cause);
             case 401, 403 -> new Denied(problem, cause);
             case 404 ->
-                problem.type().equals(MOORAGE + ProblemDocument.NO_ROUTE)
+                problem.type().equals(ProblemDocuments.MOORAGE + ProblemDocument.NO_ROUTE)
                         ? new Invalid(problem, cause)
                         : new NotFound(problem, cause);
             case 409, 423 -> new Conflict(problem, cause);
@@ -235,60 +144,6 @@ public class ApiException extends RuntimeException {
             case 507 -> new NoSpace(problem, cause);
             default -> new ApiException(problem, cause);
         };
-    }
-
-    /**
-     * Returns the same failure with another message.
-     *
-     * @deprecated Internal to Moorage.
-     */
-    @Deprecated
-    public final ApiException withMessage(String message) {
-        return with(message, mayHaveTakenEffect());
-    }
-
-    /**
-     * Returns the same failure of a step that cannot have changed what the caller has asked for.
-     *
-     * @deprecated Internal to Moorage.
-     */
-    @Deprecated
-    public final ApiException withoutEffect() {
-        return with(getMessage(), false);
-    }
-
-    /**
-     * Returns the same failure of a step that others have preceded with success.
-     *
-     * @deprecated Internal to Moorage.
-     */
-    @Deprecated
-    public final ApiException withPossibleEffect() {
-        return with(getMessage(), true);
-    }
-
-    final ApiException withCode(String code) {
-        return with(MOORAGE + code, getMessage(), mayHaveTakenEffect());
-    }
-
-    final ApiException with(String message, boolean mayHaveTakenEffect) {
-        return with(problem.type(), message, mayHaveTakenEffect);
-    }
-
-    private ApiException with(String type, String message, boolean mayHaveTakenEffect) {
-        return of(
-                new ProblemDocument(
-                        type,
-                        problem.title(),
-                        problem.status(),
-                        message,
-                        problem.instance(),
-                        problem.requestId(),
-                        problem.currentVersion(),
-                        problem.horizon(),
-                        mayHaveTakenEffect,
-                        problem.reason()),
-                getCause());
     }
 
     @Override
@@ -308,15 +163,7 @@ public class ApiException extends RuntimeException {
 
     /** Whether an API server has sent this error, and not a gateway or this client. */
     public final boolean isFromMoorage() {
-        return problem.type().startsWith(MOORAGE);
-    }
-
-    final boolean hasReason(String reason) {
-        return isFromMoorage() && reason.equals(problem.reason());
-    }
-
-    final boolean isForeign() {
-        return problem.type().startsWith(FOREIGN);
+        return problem.type().startsWith(ProblemDocuments.MOORAGE);
     }
 
     /** Returns the id of the request in the server's log; "" if it is not known. */
@@ -329,7 +176,8 @@ public class ApiException extends RuntimeException {
         return Boolean.TRUE.equals(problem.mayHaveTakenEffect());
     }
 
-    final ProblemDocument problem() {
+    /** Returns the error as the REST API describes it. */
+    public final ProblemDocument problem() {
         return problem;
     }
 

@@ -1,7 +1,7 @@
 package io.moorage.sdk.http;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.internal.wire.Wire;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -27,7 +27,7 @@ public record ApiRequest(
         boolean idempotent,
         String sessionScope,
         Duration maxSilence) {
-    static final Duration DEFAULT_MAX_SILENCE = Duration.ofSeconds(60);
+    public static final Duration DEFAULT_MAX_SILENCE = Duration.ofSeconds(60);
 
     /** Creates an idempotent request without a body. */
     public static ApiRequest of(String method, String path) {
@@ -109,10 +109,6 @@ public record ApiRequest(
     /** Like {@link #onceIn}, for a request of several commands. The server numbers those apart from single ones. */
     public ApiRequest onceInStepsIn(String volume) {
         return onceIn(volume + "/steps");
-    }
-
-    boolean isRead() {
-        return method.equals("GET") || method.equals("HEAD");
     }
 
     public ApiRequest maxSilence(Duration newMaxSilence) {

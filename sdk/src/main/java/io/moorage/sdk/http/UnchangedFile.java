@@ -1,5 +1,6 @@
 package io.moorage.sdk.http;
 
+import io.moorage.sdk.internal.wire.ArrayReadingStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 /**
- * Carries requests to API servers. {@link io.moorage.sdk.http.ApiClient} retries them and reads errors; below it,
- * {@code ConnectionPool} also serves mounts. This package knows no operation of the API.
+ * Requests, responses and errors of the REST API. {@link io.moorage.sdk.http.ApiClient} sends a request for which the other clients have
+ * no method. This package knows no operation of the API.
  */
 @NullMarked
 package io.moorage.sdk.http;

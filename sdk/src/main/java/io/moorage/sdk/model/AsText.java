@@ -6,14 +6,9 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import org.jspecify.annotations.NullMarked;
 
-/**
- * Writes a number as a string. Many JSON parsers read numbers as doubles, which are exact only up to 2^53.
- *
- * @deprecated Internal to Moorage. Applications use {@link JsonFormat}.
- */
-@Deprecated
+/** Writes a number as a string. Many JSON parsers read numbers as doubles, which are exact only up to 2^53. */
 @NullMarked
 @Retention(RetentionPolicy.RUNTIME)
 @JacksonAnnotationsInside
 @JsonFormat(shape = JsonFormat.Shape.STRING)
-public @interface AsText {}
+@interface AsText {}

@@ -6,14 +6,9 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import org.jspecify.annotations.NullMarked;
 
-/**
- * Leaves a field out of the JSON if it is null. Other null fields are written.
- *
- * @deprecated Internal to Moorage. Applications use {@link JsonInclude}.
- */
-@Deprecated
+/** Leaves a field out of the JSON if it is null. Other null fields are written. */
 @NullMarked
 @Retention(RetentionPolicy.RUNTIME)
 @JacksonAnnotationsInside
 @JsonInclude(JsonInclude.Include.NON_NULL)
-public @interface Omitted {}
+@interface Omitted {}

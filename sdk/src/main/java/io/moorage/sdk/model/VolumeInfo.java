@@ -13,9 +13,7 @@ import org.jspecify.annotations.Nullable;
  * A volume with its settings, usage and replicas.
  *
  * @param group null until the volume has been created
- * @param rateLimits null if the server is too old to have them
  * @param erasureCoding auto, off, or k+m
- * @param redundancy null if the server is too old to report it
  * @param tree only if the volume is mountable
  * @param historySince the oldest moment that can be read; null without a history window
  * @param encryption only if the volume is encrypted

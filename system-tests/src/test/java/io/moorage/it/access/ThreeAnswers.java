@@ -3,7 +3,7 @@ package io.moorage.it.access;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.it.RestClient;
 import io.moorage.protocol.PercentCoding;
-import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.internal.wire.Wire;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;

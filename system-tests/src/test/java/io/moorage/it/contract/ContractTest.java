@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.reflect.ClassPath;
+import io.moorage.sdk.internal.wire.Wire;
 import io.moorage.sdk.model.Items;
-import io.moorage.sdk.model.Wire;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;

@@ -1,10 +1,10 @@
 package io.moorage.it.contract;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
 import io.moorage.api.ApiServer;
-import io.moorage.sdk.model.AsText;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -18,6 +18,7 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Compares the schemas of {@code openapi.yaml} with records and with answers. */
 final class OpenApiSchemas {
@@ -81,7 +82,8 @@ final class OpenApiSchemas {
                         path + "." + name,
                         property,
                         field.getGenericType(),
-                        field.getAccessor().isAnnotationPresent(AsText.class));
+                        Stream.of(field.getAccessor().getAnnotations())
+                                .anyMatch(each -> each.annotationType().isAnnotationPresent(JsonFormat.class)));
             } else {
                 differences.add(path + " lacks " + name);
             }

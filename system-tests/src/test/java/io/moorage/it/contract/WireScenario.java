@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.node.NullNode;
 import com.google.common.base.Splitter;
 import com.google.common.io.Resources;
 import io.moorage.it.RestClient;
-import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.internal.wire.Wire;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;

@@ -22,7 +22,7 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.it.Nginx;
 import io.moorage.it.ProcessCluster;
 import io.moorage.protocol.PercentCoding;
-import io.moorage.sdk.http.Endpoint;
+import io.moorage.sdk.internal.Endpoint;
 import io.moorage.testkit.TestCertificates;
 import io.moorage.testkit.TestIssuer;
 import java.io.File;

@@ -15,7 +15,7 @@ import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.User;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.protocol.Hashes;
-import io.moorage.sdk.model.Wire;
+import io.moorage.sdk.internal.wire.Wire;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
