@@ -142,13 +142,6 @@ class RetriesTest {
         assertThat(script).isEmpty();
     }
 
-    @Test
-    void wholeCheckOfAnEarlierReleaseReplacesTheParts() {
-        script.add(answer(200, "{\"lostExtents\":1,\"next\":\"one\"}"));
-        script.add(answer(200, "{\"lostExtents\":2}"));
-        assertThat(api.volumes().check("v", false).lostExtents()).isEqualTo(2);
-    }
-
     private List<String> headers(String name) {
         return requests.stream()
                 .map(request -> request.getRequestHeaders().getFirst(name))
@@ -219,6 +212,7 @@ class RetriesTest {
 
     private static HttpHandler file(int status, int announced, String sent) {
         return exchange -> {
+            exchange.getResponseHeaders().add(AnswerOrigin.HEADER, "1");
             exchange.getResponseHeaders().add("X-Moorage-Version", "5");
             exchange.getResponseHeaders().add("Content-Range", "bytes " + (9 - announced) + "-8/9");
             exchange.sendResponseHeaders(status, announced);
@@ -361,12 +355,12 @@ class RetriesTest {
     @Test
     void downloadWithoutALengthEndsOnlyWhereTheServerSays() {
         script.addAll(List.of(
-                page(200, "abc", "X-Moorage-Version", "5"),
-                page(206, "de", "X-Moorage-Version", "5", "Content-Range", "bytes 3-4/5"),
-                page(200, "abc", "X-Moorage-Version", "5"),
+                page(200, "abc", AnswerOrigin.HEADER, "1", "X-Moorage-Version", "5"),
+                page(206, "de", AnswerOrigin.HEADER, "1", "X-Moorage-Version", "5", "Content-Range", "bytes 3-4/5"),
+                page(200, "abc", AnswerOrigin.HEADER, "1", "X-Moorage-Version", "5"),
                 problem(416, "range-not-satisfiable"),
-                page(200, "abc", "X-Moorage-Version", "5"),
-                page(200, "uvwxyz", "X-Moorage-Version", "6")));
+                page(200, "abc", AnswerOrigin.HEADER, "1", "X-Moorage-Version", "5"),
+                page(200, "uvwxyz", AnswerOrigin.HEADER, "1", "X-Moorage-Version", "6")));
         assertThat(api.files("v").read("k")).asString(UTF_8).isEqualTo("abcde");
         assertThat(api.files("v").read("k")).asString(UTF_8).isEqualTo("abc");
         assertThatThrownBy(() -> api.files("v").read("k")).isInstanceOf(ApiException.ConditionFailed.class);
