@@ -119,11 +119,17 @@ public final class FilesClient {
                 http, write("POST", key), options, body -> putWhole(key, body, options), PartUpload.MAX_HELD_BYTES);
     }
 
-    /** Parts count for the quota beside the file that they will replace. They must leave room for other uploads that run meanwhile. */
-    private boolean hasRoomForParts(String key, long bytes) {
+    /**
+     * Returns false if the quota is known to lack room for an upload in parts. Parts count beside the file that they will replace, which a
+     * single request does not. They must also leave room for other uploads that run meanwhile.
+     *
+     * @param bytes the size of the upload; -1 to assume the size of the file that it replaces
+     */
+    public boolean hasRoomForParts(String key, long bytes) {
         try {
             long replaced = find(key).map(FileInfo::size).orElse(0L);
-            return replaced == 0 || new VolumesClient(http).get(view.volume()).hasRoomFor(bytes + 3 * replaced);
+            long needed = (bytes < 0 ? replaced : bytes) + 3 * replaced;
+            return replaced == 0 || new VolumesClient(http).get(view.volume()).hasRoomFor(needed);
         } catch (ApiException e) {
             // A user may have the right to write only.
             return true;

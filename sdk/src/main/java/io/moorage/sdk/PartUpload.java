@@ -44,7 +44,7 @@ final class PartUpload {
     private final int maxHeldBytes;
     private @Nullable Path spool;
 
-    /** Yields the parts in their order, and then an empty one. */
+    /** Yields the parts after the first in their order, and then an empty one. */
     private interface Parts {
         RequestBody next(int number, long lastBytes);
     }
@@ -77,10 +77,7 @@ final class PartUpload {
             return put.apply(RequestBody.of(first));
         }
         try {
-            return send(begin(), (number, lastBytes) -> {
-                if (number == 1) {
-                    return RequestBody.of(first);
-                }
+            return send(begin(), RequestBody.of(first), (number, lastBytes) -> {
                 // A terminal yields more bytes after its end.
                 return lastBytes < partBytes(number - 1) ? RequestBody.NONE : nextPart(content, partBytes(number));
             });
@@ -97,7 +94,7 @@ final class PartUpload {
         try (InputStream in = content.open()) {
             SeekableParts parts =
                     new SeekableParts(in, content.size(), Math.ceilDiv(bytes, FIRST_PART_BYTES) * FIRST_PART_BYTES);
-            return send(begin(), (number, _) -> parts.part(number));
+            return send(begin(), parts.part(1), (number, _) -> parts.part(number));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -109,11 +106,11 @@ final class PartUpload {
                 step(options.applyTo(post).query("op", "begin-upload")).upload());
     }
 
-    private FileInfo send(ApiRequest upload, Parts parts) {
+    private FileInfo send(ApiRequest upload, RequestBody first, Parts parts) {
         try {
             List<String> versions = new ArrayList<>();
             long size = 0;
-            RequestBody part = parts.next(1, 0);
+            RequestBody part = first;
             while (part.size() > 0) {
                 int number = versions.size() + 1;
                 if (number > MAX_PARTS) {

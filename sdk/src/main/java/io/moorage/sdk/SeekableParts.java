@@ -1,7 +1,8 @@
 package io.moorage.sdk;
 
 import io.moorage.sdk.http.RequestBody;
-import io.moorage.sdk.internal.wire.ArrayReadingStream;
+import io.moorage.sdk.internal.ApiErrors;
+import io.moorage.sdk.internal.LimitedStream;
 import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.NullMarked;
@@ -33,27 +34,15 @@ final class SeekableParts {
             public InputStream open() throws IOException {
                 position += content.skip(start - position);
                 if (position != start) {
-                    throw new IOException(
-                            "the content does not have its " + size + " bytes any more; nothing was stored");
+                    throw ApiErrors.wrongSize(size);
                 }
                 // The last part reads on to the end, where a file reports that it has changed.
-                return readUpTo(end == size ? Long.MAX_VALUE : end);
+                return new LimitedStream(content, end == size ? Long.MAX_VALUE : end - start, moved -> position += moved);
             }
 
             @Override
             public long size() {
                 return end - start;
-            }
-        };
-    }
-
-    private InputStream readUpTo(long end) {
-        return new ArrayReadingStream() {
-            @Override
-            public int read(byte[] target, int offset, int length) throws IOException {
-                int count = position == end ? -1 : content.read(target, offset, (int) Math.min(length, end - position));
-                position += Math.max(0, count);
-                return count;
             }
         };
     }

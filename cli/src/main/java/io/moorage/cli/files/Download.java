@@ -248,7 +248,7 @@ public final class Download {
         long received = 0;
         byte[] buffer = new byte[(int) Math.min(BUFFER_BYTES, source.entry.size() + 1)];
         try (InputStream in = source.content == null
-                ? source.entry.open(source.path.files(api), Long.MAX_VALUE)
+                ? source.entry.open(source.path.files(api), 0)
                 : new ByteArrayInputStream(Base64.getDecoder().decode(source.content))) {
             for (int count = in.read(buffer); count >= 0; count = in.read(buffer)) {
                 if (verify) {

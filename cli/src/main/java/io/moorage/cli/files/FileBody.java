@@ -1,7 +1,7 @@
 package io.moorage.cli.files;
 
 import io.moorage.sdk.http.RequestBody;
-import io.moorage.sdk.internal.wire.ArrayReadingStream;
+import io.moorage.sdk.internal.LimitedStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -44,21 +44,7 @@ final class FileBody implements RequestBody {
             content.close();
             throw e;
         }
-        // Guava's limited stream cannot skip backwards.
-        long end = isPrefix ? size : Long.MAX_VALUE;
-        return new ArrayReadingStream() {
-            @Override
-            public int read(byte[] target, int offset, int length) throws IOException {
-                int count = position >= end ? -1 : content.read(target, offset, (int) Math.min(length, end - position));
-                move(Math.max(0, count));
-                return count;
-            }
-
-            @Override
-            public long skip(long distance) throws IOException {
-                return move(content.skip(distance));
-            }
-
+        return new LimitedStream(content, isPrefix ? size : Long.MAX_VALUE, this::move) {
             @Override
             public void close() throws IOException {
                 content.close();
@@ -66,10 +52,9 @@ final class FileBody implements RequestBody {
         };
     }
 
-    private long move(long distance) {
+    private void move(long distance) {
         position += distance;
         progress.moved(distance);
-        return distance;
     }
 
     /** Takes back the bytes of a failed attempt. */

@@ -170,8 +170,7 @@ public final class RemoteCopy {
 
     private InputStream download(RemotePath source, FileInfo file, long offset) {
         try {
-            RemoteFiles.Entry entry = RemoteFiles.Entry.of(file);
-            return source.files(run.api()).openIfMatch(entry.key(), offset, Long.MAX_VALUE, entry.etag());
+            return RemoteFiles.Entry.of(file).open(source.files(run.api()), offset);
         } catch (ApiException.ConditionFailed e) {
             throw Failure.of(ExitCode.CONFLICT, source + " was replaced meanwhile; run the command again", e);
         }

@@ -83,9 +83,9 @@ public final class RemoteFiles {
                     Ownership.of(file));
         }
 
-        /** Opens the first bytes of this version of the file. */
-        public FileStream open(FilesClient files, long length) {
-            return files.openIfMatch(key, 0, length, etag);
+        /** Opens this version of the file at an offset. */
+        public FileStream open(FilesClient files, long offset) {
+            return files.openIfMatch(key, offset, Long.MAX_VALUE, etag);
         }
     }
 

@@ -25,7 +25,6 @@ import java.util.concurrent.FutureTask;
  */
 public final class StreamUpload {
     private static final int KEPT_BYTES = 1024 * 1024;
-    private static final int ROOM_FOR_PARTS = 4;
 
     private final MoorageApi api;
     private final Progress progress;
@@ -70,29 +69,14 @@ public final class StreamUpload {
             progress.moved(kept.length);
         } else {
             LongInput body = new LongInput(new SequenceInputStream(new ByteArrayInputStream(kept), source));
-            entry = lacksRoomForParts(target)
-                    ? files.put(target.key(), RequestBody.once(body), WriteOptions.NONE)
-                    : inParts.run(() -> files.putInParts(target.key(), body, WriteOptions.NONE));
+            entry = files.hasRoomForParts(target.key(), -1)
+                    ? inParts.run(() -> files.putInParts(target.key(), body, WriteOptions.NONE))
+                    : files.put(target.key(), RequestBody.once(body), WriteOptions.NONE);
             sent = body.sent;
         }
         FileUpload.checkSize("standard input", sent, entry);
         progress.fileDone();
         return entry;
-    }
-
-    /**
-     * Parts count for the quota beside the file that they will replace, and a single request does not. So the input travels in one request
-     * unless it could be several times as long as that file.
-     */
-    private boolean lacksRoomForParts(RemotePath target) {
-        try {
-            long replaced =
-                    target.files(api).find(target.key()).map(FileInfo::size).orElse(0L);
-            return replaced > 0 && !api.volumes().get(target.volume()).hasRoomFor(ROOM_FOR_PARTS * replaced);
-        } catch (ApiException e) {
-            // A user may have the right to write only.
-            return false;
-        }
     }
 
     private FileInfo putWhole(byte[] content, RemotePath target, WriteOptions condition) {

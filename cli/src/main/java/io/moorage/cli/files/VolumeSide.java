@@ -344,14 +344,14 @@ public final class VolumeSide implements SyncSide {
         if (entry.sha256().isPresent()) {
             return entry.sha256().get();
         }
-        try (InputStream in = entry.open(files, Long.MAX_VALUE)) {
+        try (InputStream in = entry.open(files, 0)) {
             return LocalFile.sha256(in, entry.size());
         }
     }
 
     @Override
     public void checkReadable(TreeItem item) throws IOException {
-        try (InputStream in = item.entry().open(files, Long.MAX_VALUE)) {
+        try (InputStream in = item.entry().open(files, 0)) {
             in.transferTo(OutputStream.nullOutputStream());
         }
     }

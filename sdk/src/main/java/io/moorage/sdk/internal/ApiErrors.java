@@ -3,6 +3,7 @@ package io.moorage.sdk.internal;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.internal.wire.ProblemDocuments;
 import io.moorage.sdk.model.ProblemDocument;
+import java.io.IOException;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +31,11 @@ public final class ApiErrors {
     /** Describes a failure of this client that has no subclass. */
     public static ApiException failed(String message, @Nullable Throwable cause) {
         return ApiException.of(ProblemDocuments.local("failed", message), cause);
+    }
+
+    /** Describes a body that has grown or shrunk since the request named its size. */
+    public static IOException wrongSize(long size) {
+        return new IOException("the content does not have its " + size + " bytes any more; nothing was stored");
     }
 
     /** Reads a response whose status is known to be true, such as a Status of Kubernetes. */

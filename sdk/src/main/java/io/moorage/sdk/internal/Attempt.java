@@ -135,7 +135,7 @@ final class Attempt {
             }
             sent += Math.max(0, count);
             if (size >= 0 && (count < 0 || (sent == size && in.read() >= 0))) {
-                throw wrongSize();
+                throw ApiErrors.wrongSize(size);
             }
             buffer.position(Math.max(0, count));
         } catch (IOException e) {
@@ -147,16 +147,11 @@ final class Attempt {
     private void checkEmpty() {
         try (InputStream in = request.body().open()) {
             if (in.read() >= 0) {
-                throw wrongSize();
+                throw ApiErrors.wrongSize(0);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    private IOException wrongSize() {
-        return new IOException(
-                "the content does not have its " + request.body().size() + " bytes any more; nothing was stored");
     }
 
     private void closeSource() {
