@@ -6,6 +6,7 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
@@ -277,22 +278,19 @@ class ArchitectureTest {
                         && call.getTargetOwner().getSimpleName().equals("Caffeine"));
     }
 
+    /** Each package is a slice of its own, also the root package of a module, and a package within another. */
     @ArchTest
-    static void noModuleHasCycles(JavaClasses classes) {
-        assertThat(USES.keySet().stream()
-                        .sorted()
-                        .flatMap(module -> PackageCycles.find(classes, ROOT + module).stream()))
-                .as("cycles between packages")
-                .isEmpty();
-    }
+    static final ArchRule noPackagesFormACycle =
+            slices().matching(ROOT + "(**)").should().beFreeOfCycles();
 
     @Test
     void aCycleThroughARootPackageIsFound() {
         JavaClasses fixture = new ClassFileImporter().importPackagesOf(CycleFixture.class);
 
-        assertThat(PackageCycles.find(fixture, CycleFixture.class.getPackageName()))
-                .containsExactly(
-                        "part (CyclePart uses CycleFixture$Result) -> CycleFixture (CycleFixture uses CyclePart) -> part");
+        assertThat(noPackagesFormACycle.evaluate(fixture).getFailureReport().getDetails())
+                .singleElement()
+                .asString()
+                .containsSubsequence("Slice cycle ->", "Slice cycle.part ->");
     }
 
     @Test

@@ -9,6 +9,8 @@ import io.moorage.cli.kubelet.Kubelet;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.process.PortPlan;
 import io.moorage.cli.rest.Clients;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.node.StorageNodeMain;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.errors.Reasons;

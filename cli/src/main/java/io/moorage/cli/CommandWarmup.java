@@ -1,5 +1,6 @@
 package io.moorage.cli;
 
+import io.moorage.cli.terminal.Console;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

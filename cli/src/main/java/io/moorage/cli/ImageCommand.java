@@ -3,6 +3,7 @@ package io.moorage.cli;
 import io.moorage.cli.serve.ImageDirectory;
 import io.moorage.cli.serve.MinioCommandLine;
 import io.moorage.cli.serve.ServedCluster;
+import io.moorage.cli.session.Session;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.util.Arrays;

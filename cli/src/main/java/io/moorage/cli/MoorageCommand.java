@@ -34,6 +34,14 @@ import io.moorage.cli.commands.UnmountCommand;
 import io.moorage.cli.commands.UpCommand;
 import io.moorage.cli.commands.UserCommands;
 import io.moorage.cli.commands.VolumeCommands;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.session.UsageErrors;
+import io.moorage.cli.terminal.Console;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.TerminalText;
+import io.moorage.cli.terminal.Units;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.errors.Reasons;
@@ -308,7 +316,7 @@ public final class MoorageCommand extends CliCommand {
         public <K> K create(Class<K> type) throws Exception {
             K created = CommandLine.defaultFactory().create(type);
             if (created instanceof CliCommand command) {
-                command.session = session;
+                command.setSession(session);
             }
             return created;
         }

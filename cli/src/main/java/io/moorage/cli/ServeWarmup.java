@@ -1,5 +1,6 @@
 package io.moorage.cli;
 
+import io.moorage.cli.terminal.Console;
 import io.moorage.protocol.Hashes;
 import io.moorage.protocol.errors.Reasons;
 import java.io.IOException;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.Console;
 import io.moorage.crds.Remedies;
 import io.moorage.crds.StorageClusterSpecBuilder;
 import java.io.IOException;

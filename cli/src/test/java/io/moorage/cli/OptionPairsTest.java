@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpServer;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.rest.AccessKey;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.Console;
 import io.moorage.testkit.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -28,10 +30,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
+import picocli.CommandLine;
 
 /**
  * Generates command lines from picocli's model, and runs them against a server that records and refuses each change. An option counts as

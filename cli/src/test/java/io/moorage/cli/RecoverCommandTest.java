@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.moorage.cli.terminal.Console;
 import io.moorage.sdk.internal.wire.AnswerOrigin;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -1,5 +1,7 @@
 package io.moorage.cli;
 
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.Console;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;

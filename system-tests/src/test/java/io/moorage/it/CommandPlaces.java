@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.api.users.Users;
-import io.moorage.cli.Console;
 import io.moorage.cli.MoorageCommand;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.Clients;
+import io.moorage.cli.terminal.Console;
 import io.moorage.sdk.FilesClient;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.internal.Endpoint;

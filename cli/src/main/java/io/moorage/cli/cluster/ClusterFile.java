@@ -2,9 +2,9 @@ package io.moorage.cli.cluster;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
 import io.moorage.cli.process.PortPlan;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.sdk.internal.wire.Wire;

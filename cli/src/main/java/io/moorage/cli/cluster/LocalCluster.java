@@ -1,7 +1,5 @@
 package io.moorage.cli.cluster;
 
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
 import io.moorage.cli.kubelet.PodFiles;
 import io.moorage.cli.process.JavaCommand;
 import io.moorage.cli.process.ManagedProcess;
@@ -9,6 +7,8 @@ import io.moorage.cli.process.PortPlan;
 import io.moorage.cli.process.ProcessFiles;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.Clients;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.localkubernetes.Kubeconfig;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.protocol.BuildVersion;

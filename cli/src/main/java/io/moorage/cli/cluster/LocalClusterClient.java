@@ -2,11 +2,11 @@ package io.moorage.cli.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.Clients;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.console.web.ShellLine;
 import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.ValidationRules;

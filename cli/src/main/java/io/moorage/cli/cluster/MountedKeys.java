@@ -2,8 +2,8 @@ package io.moorage.cli.cluster;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.localkubernetes.controllers.ControllerClient;
 import io.moorage.localkubernetes.controllers.PodRunner;

@@ -1,7 +1,7 @@
 package io.moorage.cli.cluster;
 
 import com.google.common.net.InternetDomainName;
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.Failure;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;

@@ -1,7 +1,7 @@
 package io.moorage.cli.cluster;
 
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.internal.ClientSettings;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Table;
-import io.moorage.cli.Units;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Table;
+import io.moorage.cli.terminal.Units;
 import io.moorage.client.form.SavingsEstimate;
 import io.moorage.protocol.ByteSize;
 import io.moorage.sdk.MoorageApi;

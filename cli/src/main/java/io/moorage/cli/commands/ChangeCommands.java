@@ -1,9 +1,5 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Units;
 import io.moorage.cli.files.PlanCheck;
 import io.moorage.cli.files.RemoteCopy;
 import io.moorage.cli.files.RemoteFiles;
@@ -12,6 +8,10 @@ import io.moorage.cli.files.TargetChecks;
 import io.moorage.cli.files.TransferRun;
 import io.moorage.cli.files.TreeSync;
 import io.moorage.cli.files.VolumeSide;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.Units;
 import io.moorage.sdk.FilesClient;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;

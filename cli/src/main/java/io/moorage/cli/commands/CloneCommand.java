@@ -1,10 +1,10 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Units;
 import io.moorage.cli.files.RemotePath;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.Units;
 import io.moorage.protocol.PointInTime;
 import io.moorage.sdk.http.ApiClient.Answer;
 import io.moorage.sdk.model.NewVolume;

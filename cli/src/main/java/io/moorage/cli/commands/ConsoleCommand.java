@@ -1,9 +1,9 @@
 package io.moorage.cli.commands;
 
 import com.google.common.html.HtmlEscapers;
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.HomeDirectory;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.HomeDirectory;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.model.ServerSettings;

@@ -2,9 +2,9 @@ package io.moorage.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.base.Suppliers;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Session;
 import io.moorage.cli.cluster.LocalClusterClient;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.crds.Moorage;
 import io.moorage.protocol.errors.Reason;
 import io.moorage.sdk.ClusterClient;

@@ -1,8 +1,8 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.mount.exclusive.RefusedLogs;
 import io.moorage.mount.state.KeyFile;
 import java.io.IOException;

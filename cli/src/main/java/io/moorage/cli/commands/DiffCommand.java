@@ -2,12 +2,12 @@ package io.moorage.cli.commands;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.TerminalText;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.StateNames;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.TerminalText;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.model.StateDifference;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
 import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.LocalCluster;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;

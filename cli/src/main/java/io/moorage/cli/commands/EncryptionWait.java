@@ -1,9 +1,9 @@
 package io.moorage.cli.commands;
 
 import com.google.common.collect.Comparators;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Session;
 import io.moorage.cli.commands.ProgressWait.State;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.ExitCode;
 import io.moorage.protocol.errors.Reason;
 import io.moorage.sdk.ClusterClient;
 import io.moorage.sdk.MoorageApi;

@@ -1,9 +1,5 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Session;
 import io.moorage.cli.files.Download;
 import io.moorage.cli.files.LocalOwners;
 import io.moorage.cli.files.Progress;
@@ -11,6 +7,10 @@ import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.TransferRun;
 import io.moorage.cli.files.TreeSync;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.sdk.internal.LocalFiles;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -2,7 +2,7 @@ package io.moorage.cli.commands;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.base.Strings;
-import io.moorage.cli.Session;
+import io.moorage.cli.session.Session;
 import io.moorage.sdk.internal.wire.Wire;
 import io.moorage.sdk.model.JobInfo;
 import java.time.Instant;

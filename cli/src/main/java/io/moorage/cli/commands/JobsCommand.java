@@ -1,12 +1,12 @@
 package io.moorage.cli.commands;
 
 import io.moorage.admin.jobs.JobKindLabels;
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.Console;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Table;
-import io.moorage.cli.TerminalText;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.Console;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.Table;
+import io.moorage.cli.terminal.TerminalText;
 import io.moorage.protocol.ByteSize;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;

@@ -1,13 +1,13 @@
 package io.moorage.cli.commands;
 
 import com.google.common.primitives.Longs;
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Session;
-import io.moorage.cli.TerminalText;
 import io.moorage.cli.files.EmptyInput;
 import io.moorage.cli.files.RemotePath;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.TerminalText;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.config.Documents;
 import io.moorage.protocol.config.UserText;

@@ -2,7 +2,7 @@ package io.moorage.cli.commands;
 
 import com.google.common.base.Strings;
 import io.moorage.admin.jobs.JobText;
-import io.moorage.cli.Units;
+import io.moorage.cli.terminal.Units;
 import io.moorage.protocol.v1.JobStatus;
 import io.moorage.sdk.model.JobInfo;
 import java.time.Instant;

@@ -1,13 +1,13 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.TerminalText;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.cli.process.ManagedProcess;
 import io.moorage.cli.process.ProcessFiles;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.TerminalText;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

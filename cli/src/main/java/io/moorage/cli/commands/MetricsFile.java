@@ -1,6 +1,6 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.mount.MountHolder;
 import io.moorage.mount.control.MountException;
 import io.moorage.protocol.errors.Reasons;

@@ -1,11 +1,11 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.files.TargetChecks;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.WriteOptions;
 import io.moorage.sdk.http.ApiException;

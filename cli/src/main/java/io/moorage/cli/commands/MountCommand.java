@@ -1,12 +1,12 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.HomeDirectory;
-import io.moorage.cli.Session;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.process.JavaCommand;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.HomeDirectory;
 import io.moorage.mount.DaemonLauncher;
 import io.moorage.mount.MountHolder;
 import io.moorage.mount.control.ApiAccess;

@@ -1,13 +1,13 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
 import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.cli.process.ManagedProcess;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.sdk.ClusterClient;
 import io.moorage.sdk.model.NodeStatus;
 import java.io.Closeable;

@@ -1,9 +1,9 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Session;
-import io.moorage.cli.Units;
 import io.moorage.cli.commands.ProgressWait.State;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Units;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.model.NodeStatus;

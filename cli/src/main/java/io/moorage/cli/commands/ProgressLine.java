@@ -1,6 +1,6 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.Session;
+import io.moorage.cli.session.Session;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,5 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
 import io.moorage.cli.files.EmptyInput;
 import io.moorage.cli.files.FileUpload;
 import io.moorage.cli.files.LostFiles;
@@ -14,6 +11,9 @@ import io.moorage.cli.files.TargetChecks;
 import io.moorage.cli.files.TransferRun;
 import io.moorage.cli.files.TreeSync;
 import io.moorage.cli.files.UploadSources;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.sdk.model.FileInfo;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.Units;
+import io.moorage.cli.terminal.Units;
 import io.moorage.protocol.ByteSize;
 import io.moorage.sdk.model.RequestRates;
 import java.util.StringJoiner;

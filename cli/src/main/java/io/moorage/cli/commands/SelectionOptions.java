@@ -1,8 +1,8 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.Failure;
 import io.moorage.cli.files.Excludes;
 import io.moorage.cli.files.TransferRun;
+import io.moorage.cli.terminal.Failure;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Option;

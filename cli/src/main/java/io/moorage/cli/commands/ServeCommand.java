@@ -1,10 +1,10 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Session;
 import io.moorage.cli.serve.ServedCluster;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;

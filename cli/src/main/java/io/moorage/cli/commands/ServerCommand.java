@@ -1,8 +1,8 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
 import io.moorage.cli.serve.MinioCommandLine;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;

@@ -1,13 +1,13 @@
 package io.moorage.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.moorage.backup.BackupServers;
 import io.moorage.backup.BackupServers.Target;
 import io.moorage.backup.BackupServers.Wanted;
+import io.moorage.backup.BackupServers;
 import io.moorage.backup.repository.StoredBackup;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Session;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.console.web.ShellLine;
 import io.moorage.mover.ownership.Residence;
 import io.moorage.sdk.MoorageApi;

@@ -1,12 +1,12 @@
 package io.moorage.cli.commands;
 
 import io.moorage.api.s3.auth.PresignedUrls;
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Units;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.Units;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.internal.Endpoint;

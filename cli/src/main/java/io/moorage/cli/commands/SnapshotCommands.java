@@ -1,14 +1,14 @@
 package io.moorage.cli.commands;
 
 import com.google.common.base.Strings;
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Session;
-import io.moorage.cli.Table;
-import io.moorage.cli.Units;
 import io.moorage.cli.files.RemoteFiles;
 import io.moorage.cli.files.RemotePath;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.Table;
+import io.moorage.cli.terminal.Units;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.PointInTime;
 import io.moorage.sdk.MoorageApi;

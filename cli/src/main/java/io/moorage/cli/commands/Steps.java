@@ -1,9 +1,9 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.Console;
-import io.moorage.cli.Session;
-import io.moorage.cli.TerminalText;
-import io.moorage.cli.Units;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.Console;
+import io.moorage.cli.terminal.TerminalText;
+import io.moorage.cli.terminal.Units;
 import io.moorage.protocol.DaemonThreads;
 import java.io.IOException;
 import java.time.Duration;

@@ -2,13 +2,13 @@ package io.moorage.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.fabric8.kubernetes.client.Config;
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
 import io.moorage.cli.cluster.ClusterDirectory;
+import io.moorage.cli.session.CliCommand;
 import io.moorage.cli.support.KubernetesEvidence;
 import io.moorage.cli.support.LocalEvidence;
 import io.moorage.cli.support.SupportBundle;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.sdk.http.ApiRequest;
 import java.io.IOException;

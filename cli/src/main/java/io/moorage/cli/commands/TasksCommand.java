@@ -1,8 +1,8 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Table;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Table;
 import io.moorage.sdk.model.ProcessTasks;
 import java.io.IOException;
 import java.time.Instant;

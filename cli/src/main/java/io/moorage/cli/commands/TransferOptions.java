@@ -1,7 +1,7 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.Failure;
 import io.moorage.cli.files.TransferRun;
+import io.moorage.cli.terminal.Failure;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

@@ -1,8 +1,8 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.mount.Unmounting;
 import io.moorage.mount.control.MountException;
 import io.moorage.mount.linux.KernelMounts;

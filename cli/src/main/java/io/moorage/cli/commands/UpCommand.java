@@ -1,9 +1,5 @@
 package io.moorage.cli.commands;
 
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Units;
 import io.moorage.cli.cluster.BackupPassword;
 import io.moorage.cli.cluster.ClusterConfig;
 import io.moorage.cli.cluster.ClusterDirectory;
@@ -12,6 +8,10 @@ import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.cluster.S3Domains;
 import io.moorage.cli.process.ManagedProcess;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.Units;
 import io.moorage.protocol.errors.Reasons;
 import java.io.Closeable;
 import java.io.IOException;

@@ -1,12 +1,12 @@
 package io.moorage.cli.commands;
 
 import com.google.common.base.Strings;
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Table;
 import io.moorage.cli.files.RemotePath;
 import io.moorage.cli.rest.AccessKey;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.Table;
 import io.moorage.sdk.model.Items;
 import io.moorage.sdk.model.RequestRates;
 import io.moorage.sdk.model.UserInfo;

@@ -1,12 +1,12 @@
 package io.moorage.cli.commands;
 
 import com.google.common.collect.Comparators;
-import io.moorage.cli.CliCommand;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Session;
-import io.moorage.cli.Table;
-import io.moorage.cli.Units;
+import io.moorage.cli.session.CliCommand;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.Table;
+import io.moorage.cli.terminal.Units;
 import io.moorage.crds.VolumeMarks;
 import io.moorage.protocol.ByteSize;
 import io.moorage.sdk.VolumesClient;

@@ -1,7 +1,7 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.Failure;
 import io.moorage.cli.files.SyncSide.Use;
+import io.moorage.cli.terminal.Failure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.model.FileInfo;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.moorage.cli.files;
 
 import com.google.common.base.Splitter;
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.Failure;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;

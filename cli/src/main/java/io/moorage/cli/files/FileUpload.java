@@ -2,8 +2,8 @@ package io.moorage.cli.files;
 
 import com.google.common.hash.HashCode;
 import com.google.common.io.ByteStreams;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.WriteOptions;
 import io.moorage.sdk.http.ApiException;

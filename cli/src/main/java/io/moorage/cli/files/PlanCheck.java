@@ -1,8 +1,8 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
 import io.moorage.cli.files.Excludes.IdlePattern;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

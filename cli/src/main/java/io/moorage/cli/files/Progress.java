@@ -1,7 +1,7 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.Console;
-import io.moorage.cli.Units;
+import io.moorage.cli.terminal.Console;
+import io.moorage.cli.terminal.Units;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.tasks.Timers;
 import java.time.Duration;

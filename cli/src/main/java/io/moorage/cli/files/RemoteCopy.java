@@ -1,8 +1,8 @@
 package io.moorage.cli.files;
 
 import com.google.common.base.CharMatcher;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.protocol.tree.PosixMetadata;
 import io.moorage.sdk.WriteOptions;
 import io.moorage.sdk.http.ApiException;

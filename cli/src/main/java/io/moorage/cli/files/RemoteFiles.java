@@ -1,7 +1,7 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.protocol.tree.PosixMetadata;
 import io.moorage.sdk.FileStream;
 import io.moorage.sdk.FilesClient;

@@ -1,7 +1,7 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.Failure;
-import io.moorage.cli.Session;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.console.web.ShellLine;
 import io.moorage.protocol.PointInTime;
 import io.moorage.protocol.StoreLimits;

@@ -1,8 +1,8 @@
 package io.moorage.cli.files;
 
 import com.google.common.base.Throwables;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.Hashes;
 import io.moorage.sdk.FilesClient;

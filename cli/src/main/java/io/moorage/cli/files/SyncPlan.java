@@ -2,12 +2,12 @@ package io.moorage.cli.files;
 
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
 import io.moorage.cli.files.ItemComparison.Lack;
 import io.moorage.cli.files.SyncSide.ItemType;
 import io.moorage.cli.files.SyncSide.TreeItem;
 import io.moorage.cli.files.SyncSide.Use;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.protocol.StoreLimits;
 import java.io.IOException;
 import java.util.ArrayDeque;

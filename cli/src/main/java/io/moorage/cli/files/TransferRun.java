@@ -1,8 +1,8 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Session;
-import io.moorage.cli.Units;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Units;
 import io.moorage.sdk.MoorageApi;
 import java.io.IOException;
 import java.nio.file.Files;

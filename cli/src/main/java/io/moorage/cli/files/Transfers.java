@@ -1,9 +1,9 @@
 package io.moorage.cli.files;
 
 import com.google.common.util.concurrent.Uninterruptibles;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
-import io.moorage.cli.Units;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.Units;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.errors.Reasons;
 import io.moorage.sdk.http.ApiException;

@@ -1,8 +1,8 @@
 package io.moorage.cli.files;
 
 import com.google.common.base.Suppliers;
-import io.moorage.cli.Failure;
 import io.moorage.cli.files.SyncSide.ItemType;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.sdk.WriteOptions;
 import io.moorage.sdk.http.RequestBody;
 import io.moorage.sdk.model.FileInfo;

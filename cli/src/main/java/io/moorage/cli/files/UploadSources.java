@@ -1,6 +1,6 @@
 package io.moorage.cli.files;
 
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.Failure;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryStream;

@@ -1,7 +1,7 @@
 package io.moorage.cli.process;
 
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

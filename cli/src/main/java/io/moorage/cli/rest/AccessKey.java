@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.protocol.config.UserText;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.moorage.cli.serve;
 
 import io.moorage.api.s3.bucket.BucketRegistry;
-import io.moorage.cli.Failure;
 import io.moorage.cli.serve.SettingSource.Setting;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.client.VolumeRef;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -2,8 +2,8 @@ package io.moorage.cli.serve;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.primitives.Longs;
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.localkubernetes.LocalKubernetes;
 import io.moorage.node.disk.DurableFiles;
 import io.moorage.protocol.errors.Reasons;

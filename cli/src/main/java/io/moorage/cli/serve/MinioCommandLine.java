@@ -1,6 +1,6 @@
 package io.moorage.cli.serve;
 
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.net.InetAddress;

@@ -1,7 +1,7 @@
 package io.moorage.cli.serve;
 
 import io.moorage.api.config.S3Syntax;
-import io.moorage.cli.Failure;
+import io.moorage.cli.terminal.Failure;
 import java.nio.file.Files;
 import java.util.HashMap;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.moorage.cli.serve;
 
-import io.moorage.cli.ExitCode;
-import io.moorage.cli.Failure;
 import io.moorage.cli.cluster.BackupPassword;
 import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.ClusterFile;
 import io.moorage.cli.cluster.LocalCluster;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.localkubernetes.controllers.VolumeClaims;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import io.moorage.node.disk.SpareSpace;

@@ -7,7 +7,7 @@ import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.classic.util.LogbackMDCAdapter;
 import ch.qos.logback.core.AppenderBase;
 import io.moorage.admin.jobs.DeletionLog;
-import io.moorage.cli.TerminalText;
+import io.moorage.cli.terminal.TerminalText;
 import io.moorage.localkubernetes.server.PrivateFiles;
 import java.io.FileOutputStream;
 import java.io.IOException;

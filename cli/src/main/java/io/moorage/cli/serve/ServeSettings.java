@@ -2,10 +2,10 @@ package io.moorage.cli.serve;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.net.InetAddresses;
-import io.moorage.cli.Failure;
 import io.moorage.cli.cluster.S3Domains;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.serve.SettingSource.Setting;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.crds.ImportedKeys;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.config.UserText;

@@ -1,10 +1,10 @@
 package io.moorage.cli.serve;
 
-import io.moorage.cli.HomeDirectory;
-import io.moorage.cli.Session;
 import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.cluster.LocalCluster;
 import io.moorage.cli.rest.AccessKey;
+import io.moorage.cli.session.Session;
+import io.moorage.cli.terminal.HomeDirectory;
 import io.moorage.console.web.ShellLine;
 import java.nio.file.Path;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.moorage.cli.support;
 import static io.moorage.protocol.text.Mappers.JSON;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.moorage.cli.TerminalText;
+import io.moorage.cli.terminal.TerminalText;
 import io.moorage.protocol.errors.Reasons;
 import java.io.Closeable;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.moorage.cli.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.moorage.cli.ExitCode;
+import io.moorage.cli.terminal.ExitCode;
 import io.moorage.protocol.StoreLimits;
 import java.io.IOException;
 import java.nio.file.Files;

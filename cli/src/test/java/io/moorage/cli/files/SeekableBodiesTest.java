@@ -3,7 +3,7 @@ package io.moorage.cli.files;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.moorage.cli.Console;
+import io.moorage.cli.terminal.Console;
 import io.moorage.sdk.http.RequestBody;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

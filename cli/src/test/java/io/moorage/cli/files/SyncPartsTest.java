@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
-import io.moorage.cli.Failure;
 import io.moorage.cli.files.SyncSide.ItemType;
 import io.moorage.cli.files.SyncSide.TreeItem;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.sdk.model.FileInfo;
 import java.io.IOException;
 import java.nio.file.Files;

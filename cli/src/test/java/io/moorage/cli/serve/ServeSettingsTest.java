@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.moorage.cli.Failure;
 import io.moorage.cli.cluster.ClusterDirectory;
 import io.moorage.cli.rest.AccessKey;
+import io.moorage.cli.terminal.Failure;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -3,10 +3,10 @@ package io.moorage.it.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.moorage.cli.Console;
 import io.moorage.cli.MoorageCommand;
-import io.moorage.cli.TerminalText;
 import io.moorage.cli.rest.AccessKey;
+import io.moorage.cli.terminal.Console;
+import io.moorage.cli.terminal.TerminalText;
 import io.moorage.it.RestClient;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;

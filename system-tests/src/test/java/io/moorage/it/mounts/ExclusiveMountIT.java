@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
-import io.moorage.cli.ExitCode;
+import io.moorage.cli.terminal.ExitCode;
 import io.moorage.it.ProcessCluster;
 import io.moorage.it.RestClient;
 import java.io.ByteArrayOutputStream;

@@ -3,9 +3,9 @@ package io.moorage.it.serve;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.moorage.cli.Console;
-import io.moorage.cli.ExitCode;
 import io.moorage.cli.MoorageCommand;
+import io.moorage.cli.terminal.Console;
+import io.moorage.cli.terminal.ExitCode;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,10 +21,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine;
 
 /**
  * Gives each argument and option of each command bad values, one at a time, against {@code moorage serve}. A value may be accepted. A refusal

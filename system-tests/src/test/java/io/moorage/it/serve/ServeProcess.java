@@ -6,8 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
-import io.moorage.cli.Console;
 import io.moorage.cli.MoorageCommand;
+import io.moorage.cli.terminal.Console;
 import io.moorage.crds.Moorage;
 import io.moorage.it.ProcessCluster;
 import io.moorage.testkit.FreePorts;

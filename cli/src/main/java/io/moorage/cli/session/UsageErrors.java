@@ -1,4 +1,4 @@
-package io.moorage.cli;
+package io.moorage.cli.session;
 
 import io.moorage.protocol.errors.Reasons;
 import java.util.List;
@@ -17,7 +17,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Describes a mistake in a command line. The messages of picocli speak of indexes, arities and Java types, so none of them is shown. */
 @NullMarked
-final class UsageErrors {
+public final class UsageErrors {
     private final CommandSpec command;
     private final List<String> typed;
 
@@ -26,7 +26,7 @@ final class UsageErrors {
         this.typed = typed;
     }
 
-    static String describe(ParameterException mistake, List<String> typed) {
+    public static String describe(ParameterException mistake, List<String> typed) {
         CommandSpec command = mistake.getCommandLine().getCommandSpec();
         String text = new UsageErrors(command, typed).explain(mistake);
         return text + (text.endsWith("?") ? "" : ".") + " See `" + command.qualifiedName() + " --help`";

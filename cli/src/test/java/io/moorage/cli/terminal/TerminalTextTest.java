@@ -1,4 +1,4 @@
-package io.moorage.cli;
+package io.moorage.cli.terminal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

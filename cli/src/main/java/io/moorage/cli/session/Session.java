@@ -1,4 +1,4 @@
-package io.moorage.cli;
+package io.moorage.cli.session;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -9,6 +9,13 @@ import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.cluster.SupervisorCheck;
 import io.moorage.cli.rest.AccessKey;
 import io.moorage.cli.rest.Clients;
+import io.moorage.cli.terminal.Console;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
+import io.moorage.cli.terminal.HomeDirectory;
+import io.moorage.cli.terminal.Interruption;
+import io.moorage.cli.terminal.Table;
+import io.moorage.cli.terminal.TerminalText;
 import io.moorage.console.web.ShellLine;
 import io.moorage.protocol.config.UserText;
 import io.moorage.sdk.MoorageApi;
@@ -83,7 +90,7 @@ public final class Session {
     @Option(names = "--debug", scope = ScopeType.INHERIT, description = "print stack traces of errors")
     private boolean debug;
 
-    Session(Console console, Map<String, String> environment) {
+    public Session(Console console, Map<String, String> environment) {
         this.console = console;
         this.environment = environment;
     }
@@ -119,7 +126,7 @@ public final class Session {
         }
     }
 
-    boolean debug() {
+    public boolean debug() {
         return debug;
     }
 
@@ -339,7 +346,7 @@ public final class Session {
     }
 
     /** Prints the message with which a command fails. */
-    void printFailure(List<String> lines, String suffix) {
+    public void printFailure(List<String> lines, String suffix) {
         String text = lines.stream().map(TerminalText::escapeControls).collect(Collectors.joining("\n"));
         console.err().println("moorage: " + text + TerminalText.escape(suffix));
     }

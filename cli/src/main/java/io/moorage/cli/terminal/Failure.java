@@ -1,4 +1,4 @@
-package io.moorage.cli;
+package io.moorage.cli.terminal;
 
 import io.moorage.node.disk.NoSpaceErrors;
 import io.moorage.protocol.errors.Reasons;
@@ -105,7 +105,7 @@ public final class Failure extends RuntimeException {
         return new Failure(exitCode, problem, message, requestId, this);
     }
 
-    List<String> lines() {
+    public List<String> lines() {
         return List.of(lines);
     }
 

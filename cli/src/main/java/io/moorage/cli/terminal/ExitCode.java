@@ -1,4 +1,4 @@
-package io.moorage.cli;
+package io.moorage.cli.terminal;
 
 /** Exit codes of commands. Scripts rely on the numbers: they never change. */
 public enum ExitCode {
@@ -22,7 +22,7 @@ public enum ExitCode {
         return number;
     }
 
-    String meaning() {
+    public String meaning() {
         return meaning;
     }
 }

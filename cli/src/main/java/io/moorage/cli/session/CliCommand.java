@@ -1,7 +1,9 @@
-package io.moorage.cli;
+package io.moorage.cli.session;
 
 import com.google.common.base.Strings;
 import io.moorage.cli.rest.Clients;
+import io.moorage.cli.terminal.ExitCode;
+import io.moorage.cli.terminal.Failure;
 import io.moorage.sdk.MoorageApi;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,6 +28,10 @@ public abstract class CliCommand implements Callable<Integer> {
 
     @Spec
     protected CommandSpec spec;
+
+    public final void setSession(Session shared) {
+        session = shared;
+    }
 
     @Override
     public final Integer call() throws Exception {

@@ -1,4 +1,4 @@
-package io.moorage.cli;
+package io.moorage.cli.terminal;
 
 import com.google.common.base.Suppliers;
 import java.io.IOException;

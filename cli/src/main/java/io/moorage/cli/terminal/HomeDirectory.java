@@ -1,4 +1,4 @@
-package io.moorage.cli;
+package io.moorage.cli.terminal;
 
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.moorage.cli;
+package io.moorage.cli.terminal;
 
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.config.WholeNumbers;
@@ -29,7 +29,7 @@ public final class Units {
     }
 
     /** Parses what {@link DurationText} does; a number alone is seconds. */
-    static Duration parseDuration(String text) {
+    public static Duration parseDuration(String text) {
         try {
             return DurationText.parse(text, ChronoUnit.SECONDS);
         } catch (IllegalArgumentException e) {
@@ -38,7 +38,7 @@ public final class Units {
     }
 
     /** Parses a whole number from {@code -max - 1} to {@code max}. */
-    static long parseWhole(String text, long max) {
+    public static long parseWhole(String text, long max) {
         try {
             return NumberText.parseWhole(text, -max - 1, max);
         } catch (NumberFormatException e) {

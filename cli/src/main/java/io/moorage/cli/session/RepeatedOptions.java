@@ -1,5 +1,6 @@
-package io.moorage.cli;
+package io.moorage.cli.session;
 
+import io.moorage.cli.terminal.Failure;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;

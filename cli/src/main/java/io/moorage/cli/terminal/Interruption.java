@@ -1,4 +1,4 @@
-package io.moorage.cli;
+package io.moorage.cli.terminal;
 
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -22,7 +22,7 @@ public final class Interruption {
     }
 
     /** Only the command that owns the process may call this. */
-    void reportAtExit(Consumer<String> print) {
+    public void reportAtExit(Consumer<String> print) {
         Runnable report = () -> {
             hasBegun = true;
             String text = left.get();
