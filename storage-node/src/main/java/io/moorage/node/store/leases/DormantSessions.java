@@ -85,7 +85,7 @@ public final class DormantSessions {
                 : session;
     }
 
-    /** @throws Refusal SLOW_DOWN, so that the mount sends its call again */
+    /** Refuses a session that is not active with SLOW_DOWN, so that the mount sends its call again. */
     public static void checkActive(Lease session) {
         if (!isActive(session)) {
             throw Refusal.of(

@@ -88,7 +88,7 @@ public final class MountedFiles {
         return key.isEmpty() ? TreePaths.ROOT_ENTRY : key;
     }
 
-    /** @throws Refusal INVALID_ARGUMENT if a volume is not mountable; SLOW_DOWN if it is not yet */
+    /** Refuses with INVALID_ARGUMENT if a volume is not mountable, and with SLOW_DOWN if it is not mountable yet. */
     public static void checkMountable(VolumeSpec spec, boolean isReady) {
         if (!spec.getMountable()) {
             throw Refusal.because(RefusalReason.REFUSAL_REASON_NOT_MOUNTABLE, spec.getName());

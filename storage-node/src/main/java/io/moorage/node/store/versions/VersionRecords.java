@@ -38,7 +38,7 @@ public final class VersionRecords {
     /** Whether the current entry becomes a noncurrent version when it is replaced or deleted. */
     public static boolean keeps(VersioningState state, Entry current) {
         return state == VersioningState.VERSIONING_STATE_ENABLED
-                || state == VersioningState.VERSIONING_STATE_SUSPENDED && current.getVersioned();
+                || (state == VersioningState.VERSIONING_STATE_SUSPENDED && current.getVersioned());
     }
 
     /** Returns an entry as it is stored when it is written as the current one. */
