@@ -11,7 +11,7 @@
   <description>The Java client of Moorage: files, keys, transactions, locks, watches and snapshots over its REST API.</description>
 
   <properties>
-    <!-- The release whose API this module must keep. Its jar is in the directory baseline; release/sdk-baseline.sh replaces both. -->
+    <!-- The build whose API this module must keep, apart from io.moorage.sdk.internal. Its jar is in the directory baseline; release/sdk-baseline.sh replaces both. -->
     <sdk.baseline>2a3fcd0b</sdk.baseline>
     <test.slow>**/DeadPeersTest.java</test.slow>
   </properties>
@@ -99,6 +99,9 @@
           <parameter>
             <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
             <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+            <excludes>
+              <exclude>io.moorage.sdk.internal</exclude>
+            </excludes>
             <onlyModified>true</onlyModified>
             <skipHtmlReport>true</skipHtmlReport>
             <skipMarkdownReport>true</skipMarkdownReport>

@@ -506,8 +506,8 @@ class RestTest {
                 new YAMLMapper().readTree(rest.send("GET", "/openapi", null).body());
         TreeSet<String> documented = new TreeSet<>();
         document.get("paths")
-                .fields()
-                .forEachRemaining(path -> path.getValue().fieldNames().forEachRemaining(method -> {
+                .properties()
+                .forEach(path -> path.getValue().fieldNames().forEachRemaining(method -> {
                     if (!method.equals("parameters") && !method.equals("summary")) {
                         documented.add(method.toUpperCase(java.util.Locale.ROOT) + " " + path.getKey());
                     }

@@ -2,6 +2,7 @@ package io.moorage.testkit;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.Config;
@@ -11,7 +12,7 @@ import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.dsl.base.CustomResourceDefinitionContext;
 import io.fabric8.kubernetes.client.server.mock.KubernetesCrudDispatcher;
 import io.fabric8.kubernetes.client.server.mock.KubernetesMockServer;
-import io.fabric8.kubernetes.client.utils.Serialization;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.fabric8.mockwebserver.Context;
 import io.fabric8.mockwebserver.MockWebServer;
 import io.fabric8.mockwebserver.ServerRequest;
@@ -46,8 +47,12 @@ public final class MockKubernetes implements AutoCloseable {
     /** A strong reference, because java.util.logging forgets the level of a logger that is garbage-collected. */
     private static final Logger REQUESTS = Logger.getLogger("io.fabric8.mockwebserver");
 
+    private static final ObjectMapper JSON = new ObjectMapper();
+
     static {
         REQUESTS.setLevel(Level.WARNING);
+        // This constructor configures the mapper for the types of Kubernetes.
+        KubernetesSerialization unused = new KubernetesSerialization(JSON, true);
     }
 
     private final Map<ServerRequest, Queue<ServerResponse>> scripted = new ConcurrentHashMap<>();
@@ -62,7 +67,7 @@ public final class MockKubernetes implements AutoCloseable {
     /** Starts the API again after {@link #stop}, with the objects it had. */
     public void start() {
         server = new KubernetesMockServer(
-                new Context(Serialization.jsonMapper()), new MockWebServer(), scripted, dispatcher, false);
+                new Context(JSON), new MockWebServer(), scripted, dispatcher, false);
         server.init(InetAddress.getLoopbackAddress(), port);
     }
 
@@ -179,9 +184,9 @@ public final class MockKubernetes implements AutoCloseable {
             Map.Entry<?, String> present =
                     findResource(getKey(isStatus ? path.substring(0, path.length() - STATUS.length()) : path));
             try {
-                ObjectNode applied = (ObjectNode) Serialization.jsonMapper().readTree(request.getUtf8Body());
+                ObjectNode applied = (ObjectNode) JSON.readTree(request.getUtf8Body());
                 if (present != null) {
-                    JsonNode patch = patch(Serialization.jsonMapper().readTree(present.getValue()), applied, isStatus);
+                    JsonNode patch = patch(JSON.readTree(present.getValue()), applied, isStatus);
                     return super.handlePatch(request(request, HttpMethod.PATCH, path, patch, "json-patch+json"));
                 }
                 if (isStatus) {
@@ -199,8 +204,8 @@ public final class MockKubernetes implements AutoCloseable {
          * them.
          */
         private static ArrayNode patch(JsonNode before, ObjectNode applied, boolean isStatus) {
-            ArrayNode patch = Serialization.jsonMapper().createArrayNode();
-            applied.fields().forEachRemaining(field -> {
+            ArrayNode patch = JSON.createArrayNode();
+            applied.properties().forEach(field -> {
                 String name = field.getKey();
                 if (isStatus == name.equals("status")) {
                     JsonNode value =
@@ -216,9 +221,8 @@ public final class MockKubernetes implements AutoCloseable {
                 return applied;
             }
             ObjectNode merged = before.deepCopy();
-            applied.fields()
-                    .forEachRemaining(
-                            field -> merged.set(field.getKey(), merged(before.get(field.getKey()), field.getValue())));
+            applied.properties()
+                    .forEach(field -> merged.set(field.getKey(), merged(before.get(field.getKey()), field.getValue())));
             return merged;
         }
 

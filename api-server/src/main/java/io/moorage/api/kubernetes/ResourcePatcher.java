@@ -10,7 +10,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.Resource;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
-import io.fabric8.kubernetes.client.utils.Serialization;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.tasks.ExponentialBackoff;
 import io.moorage.protocol.v1.ErrorCode;
@@ -28,6 +28,7 @@ final class ResourcePatcher {
     private static final int CONFLICT = 409;
     private static final int NOT_FOUND = 404;
     private static final ExponentialBackoff BACK_OFF = new ExponentialBackoff(20, 640);
+    private static final KubernetesSerialization SERIALIZATION = new KubernetesSerialization();
 
     private final KubernetesErrors errors;
 
@@ -55,7 +56,7 @@ final class ResourcePatcher {
                     .addObject()
                     .put("op", "add")
                     .put("path", path)
-                    .set("value", Serialization.jsonMapper().valueToTree(value));
+                    .set("value", SERIALIZATION.convertValue(value, JsonNode.class));
             return this;
         }
 
@@ -67,8 +68,8 @@ final class ResourcePatcher {
 
         /** Sets or removes the fields of an object in which two states of it differ. @param path of the object */
         JsonPatch change(String path, Object before, Object after) {
-            JsonNode old = Serialization.jsonMapper().valueToTree(before);
-            JsonNode changed = Serialization.jsonMapper().valueToTree(after);
+            JsonNode old = SERIALIZATION.convertValue(before, JsonNode.class);
+            JsonNode changed = SERIALIZATION.convertValue(after, JsonNode.class);
             old.fieldNames().forEachRemaining(field -> {
                 if (!changed.has(field)) {
                     remove(path + "/" + field);

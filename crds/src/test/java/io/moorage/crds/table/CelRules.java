@@ -25,6 +25,7 @@ final class CelRules {
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
+    @SuppressWarnings("deprecation") // The replacement, plannerCelBuilder, evaluates with another runtime.
     private final Cel cel = CelFactory.standardCelBuilder()
             .setStandardMacros(CelStandardMacro.STANDARD_MACROS)
             .addVar("self", SimpleType.DYN)

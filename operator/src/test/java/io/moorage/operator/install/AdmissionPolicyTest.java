@@ -14,6 +14,7 @@ import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.admissionregistration.v1.ValidatingAdmissionPolicy;
 import io.fabric8.kubernetes.api.model.admissionregistration.v1.ValidatingAdmissionPolicySpec;
 import io.fabric8.kubernetes.api.model.admissionregistration.v1.Validation;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.StorageCluster;
@@ -40,6 +41,7 @@ class AdmissionPolicyTest {
     /** Fields that {@code io.moorage.api.kubernetes.KubernetesNodes} changes. */
     private static final List<String> CHANGED_BY_API_SERVERS = List.of("nodes", "maintenance");
 
+    @SuppressWarnings("deprecation") // The replacement, plannerCelBuilder, evaluates with another runtime.
     private static final Cel CEL = CelFactory.standardCelBuilder()
             .setOptions(CelOptions.current().enableOptionalSyntax(true).build())
             .setStandardMacros(CelStandardMacro.STANDARD_MACROS)
@@ -198,7 +200,7 @@ class AdmissionPolicyTest {
     @Test
     void deletingTheYamlOfAnInstallationKeepsWhatHoldsClustersAndTheGuardItself() throws Exception {
         List<HasMetadata> guard =
-                Serialization.unmarshal(Files.readString(ChartTest.CHART.resolve("crds/deletion-guard.yml")));
+                new KubernetesSerialization().unmarshal(Files.readString(ChartTest.CHART.resolve("crds/deletion-guard.yml")));
         assertThat(guard).hasSize(2).allMatch(part -> !part.getFinalizers().isEmpty());
         ValidatingAdmissionPolicySpec rules = ((ValidatingAdmissionPolicy) guard.get(0)).getSpec();
         Map<String, Object> labels = Map.of("moorage.io/deletion-guard", "true");

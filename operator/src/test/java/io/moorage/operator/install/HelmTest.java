@@ -6,13 +6,14 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.Quantity;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.StorageCluster;
-import io.moorage.operator.cluster.resources.ClusterResources;
 import io.moorage.operator.cluster.resources.ClusterResources.Evictions;
 import io.moorage.operator.cluster.resources.ClusterResources.Platform;
 import io.moorage.operator.cluster.resources.ClusterResources.ResourceInputs;
+import io.moorage.operator.cluster.resources.ClusterResources;
 import io.moorage.protocol.BuildVersion;
 import java.io.File;
 import java.io.IOException;
@@ -179,7 +180,7 @@ class HelmTest {
                                 List.of()))
                 .desired()
                 .stream()
-                .map(Serialization.jsonMapper()::valueToTree);
+                .map(resource -> new KubernetesSerialization().convertValue(resource, JsonNode.class));
         Stream<JsonNode> ofChart = render("--values=" + ChartTest.CHART.resolve("values-small.yaml"))
                 .all("Deployment");
         long bytes = 0;

@@ -172,7 +172,7 @@ public final class BoundedClient implements AutoCloseable {
 
     /** Returns a client that trusts the JDK's CAs, and follows other rules than those of this process. */
     public static BoundedClient following(ProxyRules rules) {
-        return create(SSLContexts::createSystemDefault, rules);
+        return create(SSLContexts::createDefault, rules);
     }
 
     private static Pool newPool(SSLContext tls, Resolver resolver, HttpRoutePlanner routes, int maxConnections) {

@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.google.protobuf.Descriptors.FieldDescriptor;
-import io.fabric8.kubernetes.client.utils.Serialization;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.moorage.api.rest.RestFrontEnd.Route;
 import io.moorage.api.s3.sts.SecurityTokenService;
 import io.moorage.api.security.RoutePermission;
@@ -20,13 +20,13 @@ import io.moorage.console.ConsoleRoutes.Guard;
 import io.moorage.crds.ApiSpecBuilder;
 import io.moorage.crds.StorageClusterSpecBuilder;
 import io.moorage.crds.Volume;
-import io.moorage.it.AuditOracle;
 import io.moorage.it.AuditOracle.Call;
+import io.moorage.it.AuditOracle;
 import io.moorage.it.RestClient;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
-import io.moorage.it.console.ConsoleAccessTest;
 import io.moorage.it.console.ConsoleAccessTest.Login;
+import io.moorage.it.console.ConsoleAccessTest;
 import io.moorage.it.mounts.MountCalls;
 import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.v1.MountError;
@@ -276,7 +276,7 @@ class AuditedOperationsTest {
         Volume found = S3Fixture.resource(volume).get();
         return found == null
                 ? MissingNode.getInstance()
-                : Serialization.jsonMapper().valueToTree(found.getSpec());
+                : new KubernetesSerialization().convertValue(found.getSpec(), JsonNode.class);
     }
 
     private List<Object> state(String volume) throws Exception {

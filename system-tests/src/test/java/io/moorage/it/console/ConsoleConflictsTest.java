@@ -5,6 +5,7 @@ import static io.moorage.protocol.PercentCoding.encode;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.api.users.Users.AccessGrant.Access;
 import io.moorage.api.users.Users.ClusterRole;
@@ -164,9 +165,10 @@ class ConsoleConflictsTest {
                 .update(
                         scene.volume,
                         spec -> {
-                            ObjectNode fields = Serialization.jsonMapper().valueToTree(spec);
+                            KubernetesSerialization converter = new KubernetesSerialization();
+                            ObjectNode fields = converter.convertValue(spec, ObjectNode.class);
                             fields.setAll(Serialization.unmarshal(json.replace('\'', '"'), ObjectNode.class));
-                            return Serialization.jsonMapper().convertValue(fields, VolumeSpec.class);
+                            return converter.convertValue(fields, VolumeSpec.class);
                         },
                         Effect.ON_API_SERVERS);
     }

@@ -9,6 +9,7 @@ import io.fabric8.kubernetes.api.model.GenericKubernetesResource;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterSpec;
@@ -398,7 +399,7 @@ class OutsideAccessTest {
     }
 
     private JsonNode stored(Piece piece) {
-        return Serialization.jsonMapper().valueToTree(resource(piece).get());
+        return new KubernetesSerialization().convertValue(resource(piece).get(), JsonNode.class);
     }
 
     private List<Piece> existing() {
