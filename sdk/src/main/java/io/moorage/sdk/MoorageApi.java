@@ -30,11 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class MoorageApi implements AutoCloseable {
     private final RetryingClient http;
 
-    /**
-     * Creates a client from its parts, for the other modules of Moorage.
-     *
-     * @hidden
-     */
+    /** Creates a client for the other modules of Moorage. Applications use {@link #builder}. */
     public MoorageApi(RetryingClient http) {
         this.http = http;
     }

@@ -24,7 +24,7 @@ class ContractTest {
 
     private static Map<String, Class<?>> records() {
         try {
-            return ClassPath.from(Wire.class.getClassLoader()).getTopLevelClasses(Wire.class.getPackageName()).stream()
+            return ClassPath.from(Items.class.getClassLoader()).getTopLevelClasses(Items.class.getPackageName()).stream()
                     .map(ClassPath.ClassInfo::load)
                     .flatMap(type -> Stream.concat(Stream.of(type), Stream.of(type.getDeclaredClasses())))
                     .filter(type -> type.isRecord() && type != Items.class)
