@@ -188,10 +188,12 @@ class SdkTest {
         return new RequestBody() {
             @Override
             public InputStream open() throws IOException {
-                boolean isSlow = openings.incrementAndGet() == 1;
+                // The client has judged the pace after 3 s, which 40 slow reads outlast.
+                AtomicInteger slowReads = new AtomicInteger(openings.incrementAndGet() == 1 ? 40 : 0);
                 return new FilterInputStream(RequestBody.of(data).open()) {
                     @Override
                     public int read(byte[] target, int offset, int length) throws IOException {
+                        boolean isSlow = slowReads.getAndDecrement() > 0;
                         if (isSlow) {
                             Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(100));
                         }
