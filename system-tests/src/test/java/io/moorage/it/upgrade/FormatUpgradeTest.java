@@ -7,16 +7,28 @@ import static org.awaitility.Awaitility.await;
 import io.moorage.admin.placement.RelocationRules;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.volume.MoorageClient;
+import io.moorage.node.kv.RocksKeyValueStore;
+import io.moorage.node.kv.RocksResources;
+import io.moorage.node.store.GroupStore;
+import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.format.StoreFormat;
+import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ReplicaInfo;
+import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.testkit.TestControlPlane;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -120,7 +132,7 @@ class FormatUpgradeTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {11, 15, 17, 19})
+    @ValueSource(ints = {11, 15, 17, 18, 19})
     void treeIsRaisedAndRestored(int format) throws Exception {
         FormerRelease.unpack(FormerTree.resource(format), directory);
         try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of())) {
@@ -158,6 +170,66 @@ class FormatUpgradeTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {2, 14, 19})
+    void killedNodesReplayTheirLogs(int format) throws Exception {
+        FormerRelease.unpack("format-" + format + "-killed.zip", directory);
+        try (FormerRelease cluster = new FormerRelease(directory, 3, Map.of())) {
+            checkKilled(cluster, 3);
+        }
+        checkEqualStates(0, 1, 2);
+    }
+
+    /** The absent node was the leader. Of the other two, only one has the last writes. */
+    @ParameterizedTest
+    @ValueSource(ints = {2, 14, 19})
+    void killedNodesReplayTheirLogsWithoutTheThird(int format) throws Exception {
+        FormerRelease.unpack("format-" + format + "-killed.zip", directory);
+        long acknowledged = Long.parseLong(Files.readString(directory.resolve(KilledNodes.LAST_VERSION)));
+        assertThat(Stream.of(0, 1, 2).map(node -> flushed(node).version()))
+                .as("the flushed states lack acknowledged writes, and end at different indexes")
+                .allMatch(version -> version < acknowledged)
+                .doesNotHaveDuplicates();
+        try (FormerRelease cluster = new FormerRelease(directory, 3, Map.of(), FormerRelease.FIRST_PORT, 0)) {
+            checkKilled(cluster, 2);
+        }
+        checkEqualStates(1, 2);
+    }
+
+    /** Checks every acknowledged file, makes a new write, and waits until all replicas have it and all extents. */
+    private void checkKilled(FormerRelease cluster, int running) throws IOException {
+        MoorageClient client = cluster.client();
+        assertThat(KilledNodes.describe(client)).isEqualTo(Files.readAllLines(directory.resolve(KilledNodes.CONTENTS)));
+        if (running == 3) {
+            awaitNewestFormat(cluster, running);
+        }
+        TestControlPlane.createVolume(client, KilledNodes.GROUP, "new", Consistency.CONSISTENCY_STRONG);
+        await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
+            List<ReplicaInfo> replicas = replicas(cluster);
+            assertThat(replicas).hasSize(running).allSatisfy(replica -> {
+                assertThat(replica.getState()).as(replica.getReason()).isEqualTo(ReplicaState.REPLICA_STATE_READY);
+                assertThat(replica.getMissingExtents()).isZero();
+                assertThat(replica.getAppliedIndex()).isEqualTo(replicas.getFirst().getAppliedIndex());
+            });
+        });
+    }
+
+    private void checkEqualStates(int... nodes) {
+        assertThat(IntStream.of(nodes).mapToLong(node -> flushed(node).hash()).distinct())
+                .hasSize(1);
+    }
+
+    /** Returns the position of the state on the disk of a node that does not run. */
+    private Versions.Position flushed(int node) {
+        Path state = directory.resolve("node-" + node + "/groups/" + KilledNodes.GROUP + "/state");
+        try (RocksResources memory = new RocksResources(4 << 20, 4 << 20);
+                GroupStore store = new GroupStore(RocksKeyValueStore.open(state, memory))) {
+            return store.position();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     private static void enableVersioning(FormerRelease cluster) {
         VolumeRef volume = TestControlPlane.reference(
                 TestControlPlane.findVolume(cluster.client(), "v").orElseThrow());
@@ -170,9 +242,12 @@ class FormatUpgradeTest {
     }
 
     private static List<Integer> formats(FormerRelease cluster) {
+        return replicas(cluster).stream().map(ReplicaInfo::getStoreFormat).toList();
+    }
+
+    private static List<ReplicaInfo> replicas(FormerRelease cluster) {
         return cluster.client().admin().describe(Duration.ofSeconds(10)).stream()
                 .flatMap(node -> node.replicas().stream())
-                .map(ReplicaInfo::getStoreFormat)
                 .toList();
     }
 }

@@ -43,6 +43,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.zip.Deflater;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
@@ -55,22 +56,28 @@ import java.util.zip.ZipOutputStream;
  * <p>The members' addresses are part of a group's log, so the nodes need the same ports at every start. These are above those that
  * {@link FreePorts} hands out, and below Linux's ephemeral range.
  */
-final class FormerRelease implements AutoCloseable {
-    private static final int FIRST_PORT = 32_700;
+public final class FormerRelease implements AutoCloseable {
+    static final int FIRST_PORT = 32_700;
     private static final CallOptions CALL = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(30));
     private static final String SNAPSHOT_VERSION = "snapshot-version";
     private static final int[] SIZES = {0, 11, 65_536, (4 << 20) + 1000};
     private static final int[] VERSION_SIZES = {11, 70_000, 0, 12};
 
     private final List<Map<String, String>> environments = new ArrayList<>();
-    private final List<StorageNode> nodes = new ArrayList<>();
+    private final Map<Integer, StorageNode> nodes = new HashMap<>();
     private final MoorageClient client;
 
     /** Starts nodes whose storage directories are below {@code directory}. @param settings environment variables of all nodes */
     FormerRelease(Path directory, int count, Map<String, String> settings) throws Exception {
+        this(directory, count, settings, FIRST_PORT, -1);
+    }
+
+    /** @param absent the node that is not started; -1 for none */
+    public FormerRelease(Path directory, int count, Map<String, String> settings, int firstPort, int absent)
+            throws Exception {
         List<String> addresses = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            int servicePort = FIRST_PORT + 2 * i;
+            int servicePort = firstPort + 2 * i;
             Map<String, String> environment = new HashMap<>(settings);
             environment.put("MOORAGE_NODE_NAME", "node-" + i);
             environment.put(
@@ -82,27 +89,45 @@ final class FormerRelease implements AutoCloseable {
             environment.put("MOORAGE_NETWORK_HEALTH_PORT", "" + FreePorts.one());
             environment.put("MOORAGE_STORAGE_RESERVE_BYTES", "16MiB");
             environments.add(environment);
-            nodes.add(StorageNode.start(NodeConfig.load(null, environment)));
+            if (i != absent) {
+                start(i, config(i));
+            }
             addresses.add("127.0.0.1:" + servicePort);
         }
         client = new MoorageClient(addresses, 32);
     }
 
-    MoorageClient client() {
+    public MoorageClient client() {
         return client;
     }
 
     /** Restarts a node with other settings. */
     void restart(int node, Map<String, String> settings) throws Exception {
-        nodes.get(node).close();
+        stop(node);
         environments.get(node).putAll(settings);
-        nodes.set(node, StorageNode.start(NodeConfig.load(null, environments.get(node))));
+        start(node, config(node));
+    }
+
+    NodeConfig config(int node) throws Exception {
+        return NodeConfig.load(null, environments.get(node));
+    }
+
+    void start(int node, NodeConfig config) throws Exception {
+        nodes.put(node, StorageNode.start(config));
+    }
+
+    void stop(int node) {
+        nodes.remove(node).close();
     }
 
     @Override
     public void close() {
         client.close();
-        nodes.forEach(StorageNode::close);
+        // Ratis takes up to a second to end the thread of a log, so the nodes stop in parallel.
+        CompletableFuture.allOf(nodes.values().stream()
+                        .map(node -> CompletableFuture.runAsync(node::close, task -> new Thread(task, "stop").start()))
+                        .toArray(CompletableFuture[]::new))
+                .join();
     }
 
     private void write() throws Exception {
@@ -246,7 +271,7 @@ final class FormerRelease implements AutoCloseable {
     }
 
     /** Unpacks a resource: the storage directories node-0, node-1… */
-    static void unpack(String resource, Path target) throws IOException {
+    public static void unpack(String resource, Path target) throws IOException {
         try (InputStream file = FormerRelease.class.getResourceAsStream("/former-release/" + resource);
                 ZipInputStream zip = new ZipInputStream(file)) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
@@ -260,7 +285,7 @@ final class FormerRelease implements AutoCloseable {
         }
     }
 
-    static void pack(Path directory, Path target) throws IOException {
+    public static void pack(Path directory, Path target) throws IOException {
         try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(target));
                 var paths = Files.walk(directory)) {
             zip.setLevel(Deflater.BEST_COMPRESSION);
