@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class ExemptFilesTest {
 
     /** Lower these with the lists. Never raise them: a new file must pass the checkers. */
-    private static final int JAVA_FILES = 1148;
+    private static final int JAVA_FILES = 1147;
 
     private static final int SCRIPTS = 40;
 

@@ -27,7 +27,7 @@ class SourceRulesTest {
                     + "|\\.matcher\\((?:message|detail|reason|\\w+\\.getMessage)"
                     + "|(?:" + SEARCH + "|\\.equals\\(|\\.compile\\(\\s*+)\"[^\"\\n]*[a-z]{2} [a-z]{2}");
 
-    /** These read the texts of earlier releases: of storage nodes, and the names of stored leases. */
+    /** These read the texts of earlier releases: a failure in a stored status, and the names of stored leases. */
     private static final Set<String> OF_EARLIER_RELEASES = Set.of("FormerTexts", "ClaimHolder");
 
     /** This class hides the names of files in a message, and decides nothing by it. */

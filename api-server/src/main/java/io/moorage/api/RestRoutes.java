@@ -64,7 +64,6 @@ import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.api.volumes.RunningChecks;
 import io.moorage.api.volumes.VolumeAccess;
 import io.moorage.api.volumes.VolumeSettings;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.http.IpRange;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -101,7 +100,7 @@ final class RestRoutes {
                 volumes,
                 objects,
                 new ChecksApi(volumes, checks),
-                name -> storesOwners(access, settings, name),
+                settings::isMountable,
                 new StandbyDenials(settings)));
         routes.addAll(administration(
                 survey,
@@ -179,11 +178,6 @@ final class RestRoutes {
                 put("/storage/volumes/{volume}/resource", ADMIN, resources::replace),
                 delete("/storage/volumes/{volume}/resource", MANAGES_VOLUMES, resources::delete),
                 get("/storage/volumes/{volume}/protection", MANAGES_VOLUMES, resources::protection));
-    }
-
-    /** The spec of a volume may be ahead of its group during an upgrade. */
-    private static boolean storesOwners(VolumeAccess access, VolumeSettings settings, String volume) {
-        return settings.isMountable(volume) && access.store(volume).versions().storeFormat() >= StoreFormat.TREES;
     }
 
     private static List<Route> files(

@@ -13,7 +13,6 @@ import io.moorage.client.VersionedStore.ComposeOptions;
 import io.moorage.client.volume.VolumeStore;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.protocol.StoreLimits;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tasks.Pace;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.v1.Entry;
@@ -173,7 +172,7 @@ final class LongFileWriter {
             }
             long reserved = reservedBytes.addAndGet(node.size() - offset);
             try {
-                if (!canJoin() || reserved > freeBytes()) {
+                if (reserved > freeBytes()) {
                     discard(directory);
                     return Optional.empty();
                 }
@@ -191,12 +190,6 @@ final class LongFileWriter {
             } finally {
                 reservedBytes.addAndGet(offset - node.size());
             }
-        }
-
-        /** In a mountable volume of an earlier store format, joining parts would change the times of the directory, and would refuse a key that is no path. */
-        private boolean canJoin() {
-            return !volume.getSpec().getMountable()
-                    || store.versions().storeFormat() >= StoreFormat.REPRODUCING_COMPOSE;
         }
 
         private long freeBytes() {

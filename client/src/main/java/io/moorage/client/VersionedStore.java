@@ -24,13 +24,6 @@ import java.util.Optional;
  */
 public interface VersionedStore {
     /**
-     * Returns the store format of the home group. One in which entries can name a key of the cluster may be a few seconds old.
-     *
-     * @throws MoorageException UNAVAILABLE if it is not known
-     */
-    int storeFormat();
-
-    /**
      * How to join parts into one entry. Immutable.
      *
      * @param key of the new entry

@@ -11,6 +11,7 @@ import io.moorage.api.ApiServer;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.volume.MoorageClient;
 import io.moorage.client.volume.VolumeStore;
 import io.moorage.crds.BucketTypes.Versioning;
 import io.moorage.crds.CommonTypes.Reference;
@@ -21,6 +22,7 @@ import io.moorage.crds.StorageUser.Grant;
 import io.moorage.crds.StorageUserSpecBuilder;
 import io.moorage.crds.Volume;
 import io.moorage.it.s3.S3Clients;
+import io.moorage.it.upgrade.FormerRelease;
 import io.moorage.operator.backup.VolumeRestores;
 import io.moorage.operator.common.ClusterMemories;
 import io.moorage.operator.common.EventRecorder;
@@ -30,28 +32,29 @@ import io.moorage.operator.volume.GrpcVolumeOperations;
 import io.moorage.operator.volume.VolumeCatalogs;
 import io.moorage.operator.volume.VolumeOperations;
 import io.moorage.operator.volume.VolumeReconciler;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.DeleteVolume;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.MoveTree;
-import io.moorage.protocol.v1.Rename;
-import io.moorage.protocol.v1.SetVersioning;
-import io.moorage.protocol.v1.VersioningState;
+import io.moorage.protocol.v1.Precondition;
+import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestFiles;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.BucketVersioningStatus;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
@@ -60,11 +63,16 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.Tag;
 
 /**
- * Upgrades a cluster whose buckets are top-level directories. Real storage nodes, API servers and the operator's volume reconciler
+ * Upgrades a stored directory whose buckets are top-level directories. A real storage node, API servers and the operator's volume reconciler
  * run in this JVM.
  */
 class BucketUpgradeTest {
     private static final String LARGE = "0123456789".repeat(20_000);
+
+    /** The port and the group of the stored directory. */
+    private static final int FIRST_PORT = 32_720;
+
+    private static final GroupId GROUP = GroupId.parse("6275636b-6574-4000-8000-000000000001");
 
     @TempDir
     Path directory;
@@ -73,27 +81,24 @@ class BucketUpgradeTest {
 
     @Test
     void formerBucketsBecomeVolumes() throws Exception {
-        try (RestCluster cluster =
-                new RestCluster(directory, RestCluster.LIMITS, Map.of("MOORAGE_STORAGE_MAX_FORMAT", "2"))) {
+        FormerRelease.unpack("format-2-buckets.zip", directory);
+        try (FormerRelease nodes = new FormerRelease(directory, 1, Map.of(), FIRST_PORT);
+                ApiServerFixture cluster = withoutBuckets(nodes.client())) {
             cluster.plane.createVolume(
                     new VolumeRequest("objects", 0, 0, 0, Consistency.CONSISTENCY_UNSPECIFIED, Map.of(), ""));
             VolumeRef objects = cluster.plane.resolve("objects").orElseThrow();
             VolumeStore files = cluster.client.store(objects);
-            String upload = writeBuckets(cluster, objects);
+            String upload = Files.readString(directory.resolve("upload-id.txt"));
             cluster.admin.resource(user()).create();
 
             cluster.operator.close();
-            for (int node = 0; node < 3; node++) {
-                cluster.nodes.stop(node);
-                cluster.nodes.configure(node, "MOORAGE_STORAGE_MAX_FORMAT", "3");
-                cluster.nodes.start(node);
-            }
+            renameInSystemVolume(nodes.client(), "hidden/", "s3/buckets/");
             VolumeOperations unreliable = interrupted(new GrpcVolumeOperations(cluster.client), files);
             VolumeCatalogs catalogs =
                     new VolumeCatalogs(new ClusterMemories(), ignored -> unreliable, InstantSource.system());
             Operator operator = operator(cluster, catalogs);
             try (ApiServer server =
-                            RestCluster.server(cluster.plane, cluster.client, cluster.users, RestCluster.LIMITS);
+                            ApiServerFixture.server(cluster.plane, cluster.client, cluster.users, ApiServerFixture.LIMITS);
                     S3Client s3 = s3(server)) {
                 await().atMost(Duration.ofSeconds(30))
                         .untilAsserted(() -> assertThatThrownBy(() -> s3.listObjectsV2(b -> b.bucket("docs")))
@@ -108,7 +113,7 @@ class BucketUpgradeTest {
                                 .isEmpty());
                 checkObjects(s3, upload);
                 checkSettings(cluster, s3);
-                checkOldVolume(cluster, objects, files);
+                checkOldVolume(cluster, objects, files, s3);
             } finally {
                 operator.stop();
                 catalogs.close();
@@ -116,64 +121,25 @@ class BucketUpgradeTest {
         }
     }
 
-    /** Writes what the API servers of the former release wrote. @return the id of an incomplete upload */
-    private static String writeBuckets(RestCluster cluster, VolumeRef objects) throws Exception {
-        cluster.client.submit(
-                objects.group(),
-                Command.newBuilder()
-                        .setVolumeId(objects.id())
-                        .setSetVersioning(SetVersioning.newBuilder()
-                                .setDirectory("docs/")
-                                .setState(VersioningState.VERSIONING_STATE_ENABLED))
-                        .build(),
-                CallOptions.DEFAULT);
-        String upload;
-        try (S3Client s3 = s3(cluster.server)) {
-            put(s3, "docs/a", "first");
-            put(s3, "docs/a", LARGE);
-            put(s3, "docs/reports/b", "b");
-            put(s3, "docs/z", "z");
-            put(s3, "docs/deleted", "d");
-            s3.deleteObject(b -> b.bucket("objects").key("docs/deleted"));
-            put(s3, "objects/same-name", "s");
-            put(s3, "other", "no bucket");
-            upload = s3.createMultipartUpload(b -> b.bucket("objects").key("upload"))
-                    .uploadId();
-            s3.uploadPart(
-                    b -> b.bucket("objects").key("upload").uploadId(upload).partNumber(1),
-                    RequestBody.fromString(LARGE));
-        }
-        cluster.client.submit(
-                objects.group(),
-                Command.newBuilder()
-                        .setVolumeId(objects.id())
-                        .setHidden(true)
-                        .setRename(
-                                Rename.newBuilder().setFrom("\u0001s3/uploads/").setTo("\u0001s3/docs/uploads/"))
-                        .build(),
-                CallOptions.DEFAULT);
-        VolumeStore system =
-                cluster.client.store(cluster.plane.resolve(VolumeRef.SYSTEM).orElseThrow());
-        record(
-                system,
-                "docs",
-                "Enabled",
-                "\"tagging\":\"<Tagging><TagSet><Tag><Key>team</Key><Value>a</Value></Tag></TagSet></Tagging>\"");
-        record(system, "objects", "", "");
-        return upload;
+    /** Hides the records of the buckets from the fixture, whose fake operator would give them empty volumes. */
+    private static ApiServerFixture withoutBuckets(MoorageClient nodes) throws Exception {
+        renameInSystemVolume(nodes, "s3/buckets/", "hidden/");
+        return new ApiServerFixture(nodes, GROUP);
     }
 
-    private static void record(VolumeStore system, String bucket, String versioning, String settings) throws Exception {
-        String json = "{\"volume\":\"objects\",\"owner\":\"admin\",\"location\":\"\",\"createdAtMs\":1,"
-                + "\"objectLock\":false,\"versioning\":\"" + versioning + "\",\"settings\":{" + settings + "}}";
-        TestFiles.put(system, "s3/buckets/" + bucket, json.getBytes(StandardCharsets.UTF_8), CallOptions.DEFAULT);
+    private static void renameInSystemVolume(MoorageClient nodes, String from, String to) {
+        VolumeRef system = TestControlPlane.reference(await().atMost(Duration.ofSeconds(30))
+                .until(() -> TestControlPlane.findVolume(nodes, VolumeRef.SYSTEM), Optional::isPresent)
+                .orElseThrow());
+        Precondition none = Precondition.getDefaultInstance();
+        nodes.store(system).rename(from, to, none, none, CallOptions.DEFAULT);
     }
 
     private static StorageUser user() {
         StorageUser user = new StorageUser();
         user.setMetadata(new ObjectMetaBuilder()
                 .withName("carol")
-                .withNamespace(RestCluster.NAMESPACE)
+                .withNamespace(ApiServerFixture.NAMESPACE)
                 .build());
         user.setSpec(StorageUserSpecBuilder.builder()
                 .clusterRef(new Reference("local"))
@@ -182,7 +148,7 @@ class BucketUpgradeTest {
         return user;
     }
 
-    private static Operator operator(RestCluster cluster, VolumeCatalogs catalogs) {
+    private static Operator operator(ApiServerFixture cluster, VolumeCatalogs catalogs) {
         Operator operator = new Operator(overrider -> overrider
                 .withKubernetesClient(cluster.admin)
                 .withCloseClientOnStop(false)
@@ -194,7 +160,7 @@ class BucketUpgradeTest {
                         new VolumeSites(null, new Movers(new ClusterMemories(), null, null, null), null, null),
                         new EventRecorder(cluster.admin, InstantSource.system()),
                         InstantSource.system()),
-                config -> config.settingNamespace(RestCluster.NAMESPACE));
+                config -> config.settingNamespace(ApiServerFixture.NAMESPACE));
         return operator;
     }
 
@@ -261,20 +227,20 @@ class BucketUpgradeTest {
                 .isEqualTo("s");
     }
 
-    private static void checkSettings(RestCluster cluster, S3Client s3) {
+    private static void checkSettings(ApiServerFixture cluster, S3Client s3) {
         assertThat(s3.getBucketVersioning(b -> b.bucket("docs")).status()).isEqualTo(BucketVersioningStatus.ENABLED);
         assertThat(s3.getBucketTagging(b -> b.bucket("docs")).tagSet())
                 .containsExactly(Tag.builder().key("team").value("a").build());
         Volume volume = cluster.admin
                 .resources(Volume.class)
-                .inNamespace(RestCluster.NAMESPACE)
+                .inNamespace(ApiServerFixture.NAMESPACE)
                 .withName("docs")
                 .get();
         assertThat(volume.getSpec().versioning()).isEqualTo(Versioning.ENABLED);
         assertThat(volume.getMetadata().getAnnotations()).containsEntry(Moorage.CARRIED_OVER_FROM, "objects/docs");
         assertThat(cluster.admin
                         .resources(StorageUser.class)
-                        .inNamespace(RestCluster.NAMESPACE)
+                        .inNamespace(ApiServerFixture.NAMESPACE)
                         .withName("carol")
                         .get()
                         .getSpec()
@@ -284,23 +250,20 @@ class BucketUpgradeTest {
                         new Grant("docs", "reports", Access.READ_ONLY));
     }
 
-    private static void checkOldVolume(RestCluster cluster, VolumeRef objects, VolumeStore files) {
+    private static void checkOldVolume(ApiServerFixture cluster, VolumeRef objects, VolumeStore files, S3Client s3) {
         assertThat(files.list("", "", "", 10, CallOptions.DEFAULT).getEntriesList())
                 .extracting(entry -> entry.getKey())
                 .containsExactly("other");
-        assertThatThrownBy(() -> cluster.client.submit(
-                        objects.group(),
-                        Command.newBuilder()
-                                .setVolumeId(objects.id())
-                                .setDeleteVolume(DeleteVolume.newBuilder().setForce(true))
-                                .build(),
-                        CallOptions.DEFAULT))
-                .hasMessageContaining("moved from it to other volumes");
-    }
-
-    private static void put(S3Client s3, String key, String content) {
-        s3.putObject(
-                b -> b.bucket("objects").key(key).metadata(Map.of("color", "blue")), RequestBody.fromString(content));
+        cluster.client.submit(
+                objects.group(),
+                Command.newBuilder()
+                        .setVolumeId(objects.id())
+                        .setDeleteVolume(DeleteVolume.newBuilder().setForce(true))
+                        .build(),
+                CallOptions.DEFAULT);
+        assertThat(s3.getObjectAsBytes(b -> b.bucket("docs").key("upload")).asUtf8String())
+                .as("the moved objects outlive the volume that stored their bytes")
+                .isEqualTo(LARGE);
     }
 
     private static S3Client s3(ApiServer server) {

@@ -187,8 +187,7 @@ class SlowUploadsTest {
                         .setDeduplicate(deduplicate)
                         .setChunkKey(ByteString.copyFromUtf8(name))));
         await().atMost(Duration.ofMinutes(1))
-                .until(() -> cluster.status(name).volume().getFormRevision() > 0
-                        && store.versions().storeFormat() >= 11);
+                .until(() -> cluster.status(name).volume().getFormRevision() > 0);
         cluster.client().contentWriter().forgetSettings(name);
         return store;
     }

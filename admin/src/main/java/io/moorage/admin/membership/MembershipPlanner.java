@@ -13,7 +13,6 @@ import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.Redundancy;
@@ -110,7 +109,7 @@ public final class MembershipPlanner {
             int copies = policy.replicas().applyAsInt(group.id());
             if (group.code().isEmpty()
                     && !group.isClosed()
-                    && group.description().getStoreFormat() >= StoreFormat.REDUNDANCY
+                    && group.hasServedFormat()
                     && group.members().size() == copies
                     && present.getCopies() != copies) {
                 steps.add(new MembershipStep.StoreRedundancy(

@@ -5,7 +5,6 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupShards;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Redundancy;
 import io.moorage.protocol.v1.Slot;
@@ -102,7 +101,7 @@ record SlotPlanner(GroupShards shards, ClusterSnapshot cluster) {
     private Optional<MembershipStep> first() {
         GroupSnapshot group = shards.group();
         ErasureCode code = shards.code();
-        if (group.members().size() < code.width() || group.description().getStoreFormat() < StoreFormat.REDUNDANCY) {
+        if (group.members().size() < code.width() || !group.hasServedFormat()) {
             return Optional.empty();
         }
         Redundancy.Builder next =

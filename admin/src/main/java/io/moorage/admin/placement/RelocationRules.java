@@ -4,7 +4,6 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.ReplicaHealth;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Emigrant;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.Volume;
@@ -58,11 +57,6 @@ public final class RelocationRules {
         return group.description().getEmigrantsList().stream()
                 .filter(emigrant -> !emigrant.getPurged())
                 .max(Comparator.comparingLong(Emigrant::getLogIndex));
-    }
-
-    /** Whether a volume shares data, and the store format of its group cannot end loans. */
-    public static boolean needsUpgrade(GroupSnapshot home, Volume volume) {
-        return sharesData(volume) && home.description().getStoreFormat() < StoreFormat.SEPARATION;
     }
 
     public static boolean isUnfinishedClone(Volume volume) {

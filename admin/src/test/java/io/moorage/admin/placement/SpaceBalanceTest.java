@@ -7,6 +7,7 @@ import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
@@ -128,7 +129,7 @@ class SpaceBalanceTest {
                         .setState(ReplicaState.REPLICA_STATE_READY)
                         .setRole(nodes.get(0) == node ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER)
                         .setLeaderNodeId("node-" + nodes.get(0))
-                        .setStoreFormat(3)
+                        .setStoreFormat(StoreFormat.NEWEST)
                         .setStoredBytes(stored.get(group))
                         .setReclaimableBytes(reclaimable.getOrDefault(node, 0L))
                         .addAllMembers(nodes.stream()

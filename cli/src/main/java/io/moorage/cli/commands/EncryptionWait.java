@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class EncryptionWait {
     /** Reasons of the condition EncryptionReady that only the user can remove. */
-    private static final Set<Reason> OBSTACLES = Set.of(Reason.KEY_UNAVAILABLE, Reason.SHARES_DATA, Reason.SHARES_KEY);
+    private static final Set<Reason> OBSTACLES = Set.of(Reason.KEY_UNAVAILABLE, Reason.SHARES_KEY);
 
     /** The operator may not have seen a new Secret yet. */
     private static final Duration OBSTACLE_PATIENCE = Duration.ofSeconds(10);

@@ -233,15 +233,14 @@ public final class GroupSnapshot {
         return memberNodes().anyMatch(NodeReport::isFull);
     }
 
-    /** Whether all members support data groups, and extents of more than 4 MiB. */
-    public boolean knowsDataGroups() {
-        return leader.filter(replica -> replica.getStoreFormat() >= StoreFormat.DATA_GROUPS)
-                .isPresent();
+    /** Whether the group has a store format in which it serves clients. A new group has one within moments. */
+    public boolean hasServedFormat() {
+        return description().getStoreFormat() >= StoreFormat.LAST_RELEASED;
     }
 
     /** Whether the group can store copies of extents for volumes of other groups. */
     public boolean isSharedDataGroup() {
-        return knowsDataGroups() && code().isEmpty() && !leader.orElseThrow().getDedicated() && !isClosed();
+        return leader.isPresent() && hasServedFormat() && code().isEmpty() && !leader.get().getDedicated() && !isClosed();
     }
 
     /** Returns the volumes that have migrated to other groups, or are migrating. */

@@ -1,5 +1,6 @@
 package io.moorage.client.cluster;
 
+import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.NodeState;
 import io.moorage.protocol.v1.ReplicaInfo;
@@ -18,6 +19,11 @@ public record NodeReport(String address, Optional<NodeInfo> info, List<ReplicaIn
     /** Whether the node answered. */
     public boolean reachable() {
         return info.isPresent();
+    }
+
+    /** Whether the node answered that its build is older than the last release. */
+    public boolean isBeforeLastRelease() {
+        return info.isPresent() && info.get().getSupportedFormat() < StoreFormat.LAST_RELEASED;
     }
 
     /** Whether the node answered that its disk is full: it refuses new data. */

@@ -6,7 +6,6 @@ import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cluster.GroupKeys;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.errors.FormerTexts;
 import io.moorage.protocol.format.CommandTraits;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AwaitRequest;
@@ -174,6 +173,7 @@ public final class GroupCalls implements AutoCloseable {
     /** Starts one attempt of each call at the leader, as {@link NodeCalls#callAll} does; none if no leader is known. */
     List<Supplier<Answer>> attemptAll(GroupId group, List<Call.Builder> batch) {
         return leader(group)
+                .filter(leader -> !directory.isOutdated(leader))
                 .map(leader -> calls.callAll(
                         leader.getServiceAddress(), batch, ATTEMPT_NANOS, () -> isReplaced(group, leader)))
                 .orElse(List.of());
@@ -499,12 +499,20 @@ public final class GroupCalls implements AutoCloseable {
     }
 
     private Answer attempt(Member member, Call.Builder call, Backoff backoff, BooleanSupplier isFutile) {
+        if (directory.isOutdated(member)) {
+            throw new CallFailure(ErrorDetail.newBuilder()
+                    .setCode(ErrorCode.ERROR_CODE_UNAVAILABLE)
+                    .setMessage("its member " + member.getNodeId()
+                            + " runs an older version; finish the upgrade of all storage nodes, and try again")
+                    .setNotApplied(true)
+                    .build());
+        }
         long nanos = Math.max(1_000_000, Math.min(ATTEMPT_NANOS, backoff.leftNanos()));
         return calls.call(member.getServiceAddress(), call, nanos, isFutile);
     }
 
     static MoorageException failure(ErrorDetail detail, boolean uncertain, Throwable cause) {
-        RefusalDetail refusal = refusalOf(detail);
+        RefusalDetail refusal = detail.getRefusal();
         return new MoorageException(
                         detail.getCode(),
                         StoreMessages.word(refusal, detail.getMessage()),
@@ -513,10 +521,6 @@ public final class GroupCalls implements AutoCloseable {
                         Duration.ofMillis(detail.getRetryAfterMs()),
                         cause)
                 .because(refusal);
-    }
-
-    private static RefusalDetail refusalOf(ErrorDetail detail) {
-        return FormerTexts.complete(detail.getRefusal(), detail.getCode(), detail.getMessage());
     }
 
     private MoorageException unavailable(GroupId group, ErrorDetail last, boolean uncertain) {
@@ -537,7 +541,7 @@ public final class GroupCalls implements AutoCloseable {
                         uncertain,
                         Duration.ofSeconds(2),
                         null)
-                .because(last == null ? RefusalDetail.getDefaultInstance() : refusalOf(last));
+                .because(last == null ? RefusalDetail.getDefaultInstance() : last.getRefusal());
     }
 
     @Override

@@ -16,6 +16,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
@@ -61,6 +63,9 @@ public final class GroupDirectory {
     private volatile long refreshedNanos = System.nanoTime() - TimeUnit.HOURS.toNanos(1);
     /** When the routes were updated, which happens more often than a snapshot is taken. */
     private long routedNanos = refreshedNanos;
+
+    /** Ids of the nodes whose last answer was {@link NodeReport#isBeforeLastRelease}. */
+    private final Set<String> outdated = ConcurrentHashMap.newKeySet();
 
     private volatile String unreachable = "";
     private volatile ClusterSnapshot routed = snapshot;
@@ -166,6 +171,11 @@ public final class GroupDirectory {
             for (ReplicaInfo replica : node.replicas()) {
                 consider(found, node, replica);
             }
+            if (node.isBeforeLastRelease()) {
+                outdated.add(node.info().orElseThrow().getId());
+            } else {
+                node.info().ifPresent(info -> outdated.remove(info.getId()));
+            }
         }
         Map<GroupId, Route> next = new HashMap<>(routes);
         found.forEach((group, candidate) -> next.put(group, candidate.route));
@@ -176,6 +186,11 @@ public final class GroupDirectory {
                 .collect(Collectors.joining(", "));
         routed = new ClusterSnapshot(nodes);
         routedNanos = System.nanoTime();
+    }
+
+    /** Whether a member runs a build that would serve a group below the last released store format, and so by older rules. */
+    boolean isOutdated(Member member) {
+        return outdated.contains(member.getNodeId());
     }
 
     /** Returns the keys of a group that was locked at the last query. */

@@ -72,15 +72,11 @@ final class ExtentPlacement {
         directory.checkUnlockable(volume.group());
         ClusterSnapshot cluster = directory.recentSnapshot();
         Optional<GroupSnapshot> home = cluster.group(volume.group());
-        boolean knowsDataGroups = home.filter(GroupSnapshot::knowsDataGroups).isPresent();
         // A command that names extents without their group cannot follow a volume that migrates.
         Place atHome = state.hasMigration() || !volume.equals(named)
                 ? Place.held(volume.group(), volume, state)
-                : new Place(
-                        volume,
-                        Optional.empty(),
-                        knowsDataGroups ? StoreLimits.MAX_EXTENT_BYTES : StoreLimits.EXTENT_BYTES);
-        List<GroupSnapshot> candidates = !knowsDataGroups || state.getOwnerId() == 0
+                : new Place(volume, Optional.empty(), StoreLimits.MAX_EXTENT_BYTES);
+        List<GroupSnapshot> candidates = home.filter(group -> group.leader().isPresent()).isEmpty() || state.getOwnerId() == 0
                 ? List.of()
                 : cluster.ledGroups().stream()
                         .filter(group -> takes(group, home.get(), home.get().replicasOf(state)))

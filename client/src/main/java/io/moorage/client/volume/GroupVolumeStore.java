@@ -29,7 +29,6 @@ import io.moorage.client.transfer.ExtentJoiner;
 import io.moorage.client.transfer.StoredReader;
 import io.moorage.client.volume.VolumeStore.UnreadableEntries;
 import io.moorage.protocol.EntryEncryption;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Command;
@@ -219,22 +218,6 @@ record GroupVolumeStore(
                 : precondition.toBuilder()
                         .setHasAttribute(EntryEncryption.find(attributes).orElseThrow())
                         .build();
-    }
-
-    @Override
-    public int storeFormat() {
-        return FormatLookup.find(StoreFormat.CLUSTER_KEYS, recentFormat(), () -> {
-            directory.refresh();
-            return recentFormat();
-        });
-    }
-
-    private int recentFormat() {
-        return directory
-                .recentSnapshot()
-                .group(directory.current(volume.group()))
-                .map(home -> home.description().getStoreFormat())
-                .orElse(0);
     }
 
     @Override

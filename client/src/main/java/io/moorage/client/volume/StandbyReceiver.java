@@ -15,7 +15,6 @@ import io.moorage.client.replication.WriteLeases;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreLimits;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.v1.BeginRound;
 import io.moorage.protocol.v1.ByteRange;
@@ -123,7 +122,7 @@ final class StandbyReceiver {
                 response.setState(RoleChanges.forPeer(
                                 replication.update(own -> RoleChanges.observe(own, request.getGreet()))))
                         .setKnowsUnsent(true)
-                        .setKeepsOriginals(store.versions().storeFormat() >= StoreFormat.TRUE_COPIES)
+                        .setKeepsOriginals(true)
                         .setEncrypted(replication.read().getSpec().getForm().getKeyGeneration() > 0)
                         .setKnowsKeyNames(true)
                         .setKnowsPosixFields(true)

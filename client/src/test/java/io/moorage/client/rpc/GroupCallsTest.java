@@ -8,6 +8,7 @@ import io.grpc.stub.StreamObserver;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeRef;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Answer;
 import io.moorage.protocol.v1.AnswerBatch;
 import io.moorage.protocol.v1.AwaitResponse;
@@ -146,7 +147,7 @@ class GroupCallsTest {
             nodes.forEach(node -> replica.addMembers(
                     Member.newBuilder().setNodeId("" + node.number).setServiceAddress(node.address())));
             return DescribeResponse.newBuilder()
-                    .setNode(NodeInfo.newBuilder().setId("" + number))
+                    .setNode(NodeInfo.newBuilder().setId("" + number).setSupportedFormat(StoreFormat.NEWEST))
                     .addReplicas(replica)
                     .build();
         }

@@ -90,7 +90,7 @@ public final class VolumeMigration {
         long end = System.nanoTime() + TURN.toNanos();
         if (!volume.hasMigration()) {
             // Each record that an unfinished clone gets would pass through the journal.
-            if (RelocationRules.isUnfinishedClone(volume) || RelocationRules.needsUpgrade(source, volume)) {
+            if (RelocationRules.isUnfinishedClone(volume)) {
                 return false;
             }
             emigrate(volume.getId(), Emigrate.newBuilder().setStart(target.id().toBytes()));

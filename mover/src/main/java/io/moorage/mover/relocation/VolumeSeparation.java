@@ -55,8 +55,7 @@ public final class VolumeSeparation {
      * @throws IOException if a cold store fails
      */
     boolean step(Volume volume, List<Volume> volumes) throws IOException, InterruptedException {
-        if (RelocationRules.needsUpgrade(home, volume)
-                || RelocationRules.unfinishedClone(volume, volumes).isPresent()
+        if (RelocationRules.unfinishedClone(volume, volumes).isPresent()
                 || RelocationRules.obstacle(cluster, home.id(), volume).isPresent()) {
             return false;
         }

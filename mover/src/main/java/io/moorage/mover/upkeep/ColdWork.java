@@ -12,7 +12,6 @@ import io.moorage.mover.jobs.JobKind;
 import io.moorage.mover.jobs.JobRunner;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tasks.Pace;
 import io.moorage.protocol.v1.ColdStoreAccess;
 import io.moorage.protocol.v1.ColdStoreUsage;
@@ -79,9 +78,6 @@ public final class ColdWork implements SurveyJob.Finder {
         Map<String, VolumeWish> wishes = new HashMap<>();
         Set<String> auditsWithLoss = new HashSet<>();
         present.forEachVolume((home, volume) -> {
-            if (present.snapshot().group(home).orElseThrow().description().getStoreFormat() < StoreFormat.COLD_STORES) {
-                return;
-            }
             Optional<VolumeWish> wish = wish(volume);
             boolean isTiered = ColdPlaces.coldBytes(volume) > 0
                     || wish.filter(VolumeWish::hasTiering).isPresent();

@@ -5,6 +5,7 @@ import io.fabric8.kubernetes.api.model.apps.Deployment;
 import io.fabric8.kubernetes.api.model.apps.DeploymentStatus;
 import io.moorage.admin.membership.NodeLoss;
 import io.moorage.client.cluster.DamagedReplicas;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.Remedies;
@@ -82,7 +83,7 @@ final class ClusterConditions {
     }
 
     /**
-     * Ready: every group has a leader, none may have lost data, and an API server answers. A cluster that is Ready stays so while it gets more
+     * Ready: every group has a leader and serves, none may have lost data, and an API server answers. A cluster that is Ready stays so while it gets more
      * groups, because nothing is stored in them yet.
      */
     private static void setReady(
@@ -127,6 +128,9 @@ final class ClusterConditions {
         Optional<String> loss = round.snapshot.ledGroups().stream()
                 .flatMap(group -> group.possibleLoss().stream())
                 .findFirst();
+        Optional<GroupSnapshot> upgrading = round.snapshot.ledGroups().stream()
+                .filter(group -> !group.hasServedFormat() && group.description().getVolumes() > 0)
+                .findFirst();
         if (!leaderless.isEmpty() && blocker.isPresent()) {
             conditions.set(Moorage.READY, false, blocker.get());
         } else if (!leaderless.isEmpty()) {
@@ -143,6 +147,12 @@ final class ClusterConditions {
                     podProblem.orElse(leaderless.size() + " of " + groups.size()
                                     + " groups have no leader, for example group " + leaderless.get(0))
                             + advice);
+        } else if (upgrading.isPresent()) {
+            conditions.set(
+                    Moorage.READY,
+                    false,
+                    Reason.GROUPS_NOT_READY,
+                    "group " + upgrading.get().id() + " serves when all its storage nodes run this release");
         } else if (!apiAnswers && round.apiRefusal.isPresent()) {
             conditions.set(Moorage.READY, false, Reason.PODS_REFUSED, round.apiRefusal.get());
         } else if (!apiAnswers) {

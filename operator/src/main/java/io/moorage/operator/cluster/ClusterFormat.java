@@ -8,9 +8,7 @@ import io.moorage.crds.StorageCluster;
 import io.moorage.operator.common.EventRecorder;
 import io.moorage.operator.common.Names;
 import io.moorage.protocol.errors.Reason;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.NodeInfo;
-import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -28,9 +26,6 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record ClusterFormat(int allowed, Optional<String> waitsFor) {
-    /** The newest format of the releases that do not report theirs. */
-    private static final int NEWEST_UNREPORTED = StoreFormat.REDUNDANCY;
-
     /** @param snapshot with the nodes in the order of their ordinals, also those that are being removed */
     static ClusterFormat of(StorageCluster cluster, ClusterSnapshot snapshot) {
         List<NodeReport> nodes = snapshot.nodes();
@@ -39,22 +34,17 @@ record ClusterFormat(int allowed, Optional<String> waitsFor) {
                 .mapToInt(NodeInfo::getAllowedFormat)
                 .max()
                 .orElse(0);
-        IntSummaryStatistics used = snapshot.groups().stream()
+        int oldest = snapshot.groups().stream()
                 .mapToInt(group -> group.description().getStoreFormat())
                 .filter(format -> format > 0)
-                .summaryStatistics();
-        // Earlier releases raise their groups by themselves, so these show how far their build and their
-        // storage.max-format go.
-        int proven = Math.max(lastAllowed, used.getMax());
-        int unreported = proven == 0 ? NEWEST_UNREPORTED : Math.min(proven, NEWEST_UNREPORTED);
+                .min()
+                .orElse(Integer.MAX_VALUE);
         List<Integer> supported = nodes.stream()
-                .map(node -> node.info()
-                        .map(info -> info.getSupportedFormat() == 0 ? unreported : info.getSupportedFormat())
-                        .orElse(lastAllowed))
+                .map(node -> node.info().map(NodeInfo::getSupportedFormat).orElse(lastAllowed))
                 .toList();
         int allowed = supported.stream().min(Integer::compare).orElse(0);
         int newest = supported.stream().max(Integer::compare).orElse(0);
-        if (allowed == newest || used.getMin() >= newest) {
+        if (allowed == newest || oldest >= newest) {
             return new ClusterFormat(allowed, Optional.empty());
         }
         List<String> behind = IntStream.range(0, nodes.size())
@@ -67,7 +57,7 @@ record ClusterFormat(int allowed, Optional<String> waitsFor) {
 
     private static String obstacle(NodeReport node) {
         return node.info()
-                .map(info -> info.getSupportedFormat() == 0
+                .map(info -> node.isBeforeLastRelease()
                         ? "runs an older version"
                         : "its version or storage.max-format allows " + info.getSupportedFormat())
                 .orElse("does not answer");

@@ -164,7 +164,7 @@ final class ClusterRound {
     private Set<GroupId> groups() {
         Set<GroupId> groups = new LinkedHashSet<>();
         // The group of a single volume counts only when it exists. It is never created if the volume asks for too many
-        // replicas. Nor is a striped group while nodes await their upgrade.
+        // replicas. The same holds for a striped group.
         plan.desired().stream()
                 .filter(group ->
                         !group.dedicated() && ErasureCode.of(group.id()).isEmpty())

@@ -10,6 +10,7 @@ import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.PodResource;
 import io.javaoperatorsdk.operator.api.reconciler.Context;
+import io.moorage.client.cluster.NodeReport;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageUser;
 import io.moorage.operator.cluster.StorageClusterReconciler.OperatorEnvironment;
@@ -158,6 +159,10 @@ final class ClusterWorkloads {
                         new RollingUpdate.NodesHealth(
                                 answering,
                                 round.snapshot.nodesWithoutLeader(),
+                                round.snapshot.nodes().stream()
+                                        .filter(NodeReport::isBeforeLastRelease)
+                                        .map(node -> node.info().orElseThrow().getName())
+                                        .collect(Collectors.toSet()),
                                 round.groupProblems.stream().findFirst()),
                         round.turn.waitsFor(),
                         round.now)

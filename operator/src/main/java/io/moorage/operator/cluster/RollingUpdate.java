@@ -28,6 +28,9 @@ import java.util.Set;
  * because they have nothing to lose and the change may repair them: those that are not ready and whose node does
  * not answer, and those whose groups have all been without a leader for more than a minute.
  *
+ * <p>A node from before the last release keeps its groups from serving, and they may not get back to full strength while it runs. So the
+ * update waits only a minute for the groups before it restarts such a node.
+ *
  * <p>Nodes of versions before TLS have no certificate, and cannot talk to nodes that have one. Restarting them one at a time would split
  * every group, and the update would never end. So they restart all at once, whatever the state of the groups.
  *
@@ -53,9 +56,10 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
      *
      * @param answering names of the nodes that answer
      * @param withoutLeader names of those of them that have replicas, none in a group with a leader
+     * @param beforeLastRelease names of those of them whose build is older than the last release
      * @param problem why the groups are not at full strength; empty if they are
      */
-    record NodesHealth(Set<String> answering, Set<String> withoutLeader, Optional<String> problem) {}
+    record NodesHealth(Set<String> answering, Set<String> withoutLeader, Set<String> beforeLastRelease, Optional<String> problem) {}
 
     /**
      * Pure: depends on nothing but its arguments.
@@ -118,9 +122,12 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
         if (problem.isPresent()) {
             // The same is true of a node whose groups have had no leader for long.
             return outdated.stream()
-                    .filter(pod ->
-                            health.withoutLeader().contains(pod.getMetadata().getName())
-                                    && isClusterUnreadyForLong(cluster, now))
+                    .filter(pod -> {
+                        String name = pod.getMetadata().getName();
+                        return health.beforeLastRelease().contains(name)
+                                ? waitsFor.isEmpty() && hasWaitedForLong(cluster, now)
+                                : health.withoutLeader().contains(name) && isClusterUnreadyForLong(cluster, now);
+                    })
                     .findFirst()
                     .map(pod -> restart(pod, updated, now))
                     .orElseGet(() -> waitFor(cluster, updated, problem.get(), now));
@@ -164,6 +171,13 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
 
     private static List<String> names(List<Pod> pods) {
         return pods.stream().map(pod -> pod.getMetadata().getName()).toList();
+    }
+
+    private static boolean hasWaitedForLong(StorageCluster cluster, Instant now) {
+        return previous(cluster)
+                .map(UpdateStatus::nodeStartedTime)
+                .filter(since -> Instant.parse(since).plus(MAX_ELECTION).isBefore(now))
+                .isPresent();
     }
 
     private static boolean isClusterUnreadyForLong(StorageCluster cluster, Instant now) {

@@ -20,7 +20,6 @@ import io.moorage.protocol.DataKey;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.errors.Reason;
 import io.moorage.protocol.errors.Reasons;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Extent;
@@ -202,7 +201,7 @@ public final class KeyTasks {
             StorageCluster cluster, MoorageClient client, GroupId id, GroupState state, Surroundings around) {
         ClusterSnapshot snapshot = new ClusterSnapshot(client.admin().describe(NODE_TIMEOUT));
         GroupSnapshot group = snapshot.group(id).orElse(null);
-        if (group == null || !group.keys().exist() && group.description().getStoreFormat() < StoreFormat.ENCRYPTION) {
+        if (group == null || !group.keys().exist() && !group.hasServedFormat()) {
             return false;
         }
         List<Volume> volumes = volumesOf(cluster, snapshot, group, around.volumes.get());

@@ -177,8 +177,6 @@ record VolumeAssessment(
                     describeMembers(own, Math.max(desired, group.members().size()))));
         }
         TierPolicies.findProblem(resource, cluster, volume).ifPresent(all::add);
-        VolumeRules.problem(volume.getSpec(), group.group().description().getStoreFormat())
-                .ifPresent(all::add);
         if (group.group().hasFullMember()) {
             all.add(new Explanation(
                     Reason.DISK_FULL, "a storage node of its group refuses new data, because its disk is full"));

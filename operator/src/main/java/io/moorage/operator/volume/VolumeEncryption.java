@@ -19,7 +19,6 @@ import io.moorage.operator.volume.VolumeCatalog.GroupVolumes;
 import io.moorage.operator.volume.VolumeLocator.VolumeLocation;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.errors.Reason;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.KeyRing;
 import io.moorage.protocol.v1.VolumeSpec;
@@ -75,15 +74,6 @@ final class VolumeEncryption {
             Volume resource, StorageCluster cluster, GroupVolumes group, io.moorage.protocol.v1.Volume stored) {
         if (!hasToMigrate(resource, cluster, group)) {
             return keyProblem(group.group()).or(() -> otherKey(resource, group, stored));
-        }
-        if (RelocationRules.needsUpgrade(group.group(), stored)) {
-            return Optional.of(
-                    new Explanation(
-                            Reason.SHARES_DATA,
-                            "spec.encryption is set, and the volume needs its own copy of the data that it shares with other volumes. That"
-                                    + " takes store format " + StoreFormat.SEPARATION + ", but its group has "
-                                    + group.group().description().getStoreFormat()
-                                    + "; finish the upgrade of all storage nodes, and do not set their storage.max-format lower"));
         }
         return GroupIds.recovered(cluster)
                 .migrationTarget(cluster, resource)

@@ -4,13 +4,8 @@ import io.moorage.crds.BucketTypes.DefaultEncryption;
 import io.moorage.crds.BucketTypes.DefaultRetention;
 import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
 import io.moorage.crds.VolumeSpec;
-import io.moorage.operator.common.Explanation;
-import io.moorage.protocol.EntryEncryption;
-import io.moorage.protocol.errors.Reason;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.RetentionMode;
 import java.util.Objects;
-import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /** The rules for new versions that the storage nodes apply, whichever API writes: default retention and default encryption. */
@@ -37,20 +32,5 @@ public final class VolumeRules {
                     .setKms(encryption.algorithm() == EncryptionAlgorithm.KMS)
                     .setKeyName(Objects.requireNonNullElse(encryption.keyId(), ""));
         }
-    }
-
-    /** Says which rules a group does not apply yet. A format of 0 is not known. */
-    static Optional<Explanation> problem(io.moorage.protocol.v1.VolumeSpec spec, int storeFormat) {
-        if (storeFormat == 0
-                || storeFormat >= StoreFormat.RULES
-                || !(spec.hasDefaultRetention() || EntryEncryption.isRequired(spec))) {
-            return Optional.empty();
-        }
-        return Optional.of(new Explanation(
-                Reason.RULES_ONLY_FOR_S3,
-                "its default " + (spec.hasDefaultRetention() ? "retention" : "encryption")
-                        + " is enforced only for S3, because its group has store format " + storeFormat + " and needs "
-                        + StoreFormat.RULES
-                        + "; finish the upgrade of all storage nodes, and remove storage.max-format"));
     }
 }

@@ -38,7 +38,7 @@ class ClusterFormatTest {
     }
 
     private static ClusterFormat waits(int allowed, String node) {
-        return new ClusterFormat(allowed, Optional.of("store format 15 waits for " + node));
+        return new ClusterFormat(allowed, Optional.of("store format 21 waits for " + node));
     }
 
     private static ClusterFormat settled(int allowed) {
@@ -47,41 +47,29 @@ class ClusterFormatTest {
 
     @Test
     void formerNodeWithoutReplicasHoldsTheFormat() {
-        assertThat(of(updated(15, 0, 14), former())).isEqualTo(waits(14, "main-node-1 (runs an older version)"));
-        assertThat(of(updated(15, 14, 14), updated(15, 0))).isEqualTo(settled(15));
-    }
-
-    @Test
-    void formerNodeCountsWithTheFormatInUseUpTo14() {
-        assertThat(of(updated(15, 0, 12), former()).allowed()).isEqualTo(12);
-        assertThat(of(updated(15, 0, 15), former()).allowed()).isEqualTo(14);
-    }
-
-    @Test
-    void newGroupsDoNotLowerWhatFormerNodesCountFor() {
-        assertThat(of(updated(15, 0), former())).isEqualTo(settled(14));
-        assertThat(of(updated(15, 14, 2), former(2)).allowed()).isEqualTo(14);
+        assertThat(of(updated(21, 0, 20), former())).isEqualTo(waits(0, "main-node-1 (runs an older version)"));
+        assertThat(of(updated(21, 20, 20), updated(21, 0))).isEqualTo(settled(21));
     }
 
     @Test
     void silentNodeCountsWithTheFormatThatWasAllowedLast() {
-        assertThat(of(updated(15, 14, 14), updated(15, 0), SILENT))
-                .isEqualTo(waits(14, "main-node-2 (does not answer)"));
-        assertThat(of(updated(15, 0, 14), SILENT)).isEqualTo(waits(0, "main-node-1 (does not answer)"));
-        assertThat(of(updated(15, 15, 15), updated(15, 0), SILENT)).isEqualTo(settled(15));
+        assertThat(of(updated(21, 20, 20), updated(21, 0), SILENT))
+                .isEqualTo(waits(20, "main-node-2 (does not answer)"));
+        assertThat(of(updated(21, 0, 20), SILENT)).isEqualTo(waits(0, "main-node-1 (does not answer)"));
+        assertThat(of(updated(21, 21, 21), updated(21, 0), SILENT)).isEqualTo(settled(21));
     }
 
     @Test
     void lowestMaxFormatHoldsAlsoAfterAHigherOneWasAllowed() {
-        assertThat(of(updated(15, 15, 2, 15), updated(13, 0)))
-                .isEqualTo(waits(13, "main-node-1 (its version or storage.max-format allows 13)"));
+        assertThat(of(updated(21, 21, 2, 21), updated(19, 0)))
+                .isEqualTo(waits(19, "main-node-1 (its version or storage.max-format allows 19)"));
     }
 
     @Test
     void nothingWaitsIfNoGroupCouldBeRaised() {
         assertThat(of()).isEqualTo(settled(0));
-        assertThat(of(former(14), former(14))).isEqualTo(settled(14));
-        assertThat(of(updated(14, 14, 14), updated(14, 14))).isEqualTo(settled(14));
-        assertThat(of(updated(15, 0, 15), SILENT)).isEqualTo(settled(0));
+        assertThat(of(former(14), former(14))).isEqualTo(settled(0));
+        assertThat(of(updated(20, 20, 20), updated(20, 20))).isEqualTo(settled(20));
+        assertThat(of(updated(21, 0, 21), SILENT)).isEqualTo(settled(0));
     }
 }

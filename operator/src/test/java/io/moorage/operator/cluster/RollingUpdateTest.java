@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 
 class RollingUpdateTest {
@@ -154,7 +155,7 @@ class RollingUpdateTest {
                 SnapshotBuilder.cluster(3),
                 set(1L, 1L),
                 List.of(pod(0, "old", false)),
-                new RollingUpdate.NodesHealth(Set.of("main-node-0"), Set.of(), FLAW),
+                new RollingUpdate.NodesHealth(Set.of("main-node-0"), Set.of(), Set.of(), FLAW),
                 Optional.empty(),
                 NOW);
         assertThat(update.restart()).isEmpty();
@@ -170,7 +171,7 @@ class RollingUpdateTest {
                         .set(Moorage.READY, false, Reason.GROUPS_NOT_READY, "")
                         .list())
                 .build());
-        RollingUpdate.NodesHealth health = new RollingUpdate.NodesHealth(all, Set.of("main-node-1"), FLAW);
+        RollingUpdate.NodesHealth health = new RollingUpdate.NodesHealth(all, Set.of("main-node-1"), Set.of(), FLAW);
         assertThat(RollingUpdate.decide(cluster, set(1L, 1L), pods, health, Optional.empty(), NOW.plusSeconds(30))
                         .restart())
                 .isEmpty();
@@ -182,11 +183,32 @@ class RollingUpdateTest {
                                 cluster,
                                 set(1L, 1L),
                                 pods,
-                                new RollingUpdate.NodesHealth(all, Set.of(), FLAW),
+                                new RollingUpdate.NodesHealth(all, Set.of(), Set.of(), FLAW),
                                 Optional.empty(),
                                 NOW.plusSeconds(61))
                         .restart())
                 .isEmpty();
+    }
+
+    @Test
+    void restartsANodeFromBeforeTheLastReleaseAlthoughAGroupLacksAMember() {
+        List<Pod> pods = List.of(pod(0, "old", true), pod(1, "old", true), pod(2, "new", false));
+        Set<String> both = Set.of("main-node-0", "main-node-1");
+        StorageCluster cluster = SnapshotBuilder.cluster(3);
+        cluster.setStatus(StorageClusterStatusBuilder.builder()
+                .update(new UpdateStatus(1, "main-node-2", NOW.toString(), ""))
+                .build());
+        BiFunction<Set<String>, Integer, List<Pod>> restarts = (older, seconds) -> RollingUpdate.decide(
+                        cluster,
+                        set(1L, 1L),
+                        pods,
+                        new RollingUpdate.NodesHealth(both, Set.of(), older, FLAW),
+                        Optional.empty(),
+                        NOW.plusSeconds(seconds))
+                .restart();
+        assertThat(restarts.apply(both, 30)).isEmpty();
+        assertThat(restarts.apply(both, 61)).containsExactly(pods.get(1));
+        assertThat(restarts.apply(Set.of(), 61)).isEmpty();
     }
 
     @Test
@@ -282,7 +304,7 @@ class RollingUpdateTest {
     }
 
     private static RollingUpdate.NodesHealth health(Optional<String> flaw) {
-        return new RollingUpdate.NodesHealth(Set.of(), Set.of(), flaw);
+        return new RollingUpdate.NodesHealth(Set.of(), Set.of(), Set.of(), flaw);
     }
 
     private static StatefulSet set(long generation, long snapshot) {

@@ -6,6 +6,7 @@ import io.moorage.client.cluster.NodeReport;
 import io.moorage.crds.VolumeSpec.CloneSource;
 import io.moorage.operator.volume.VolumeOperations;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Lease;
@@ -53,7 +54,6 @@ public final class FakeVolumeOperations implements VolumeOperations {
     private final Map<Long, Lease> exclusiveMounts = new TreeMap<>();
     private long next = 4096;
     private int described;
-    private int storeFormat;
 
     public synchronized GroupId group(String... members) {
         GroupId id = GroupId.random();
@@ -169,10 +169,6 @@ public final class FakeVolumeOperations implements VolumeOperations {
         }
     }
 
-    public synchronized void storeFormat(int format) {
-        storeFormat = format;
-    }
-
     public synchronized int described() {
         return described;
     }
@@ -240,7 +236,7 @@ public final class FakeVolumeOperations implements VolumeOperations {
                 .setGroupId(id.toBytes())
                 .setRole(leads ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER)
                 .setTerm(1)
-                .setStoreFormat(storeFormat)
+                .setStoreFormat(StoreFormat.NEWEST)
                 .setLeaderNodeId(leader(group).map(name -> name + ".1").orElse(""))
                 .setState(ReplicaState.REPLICA_STATE_READY)
                 .addAllMembers(group.members.stream()

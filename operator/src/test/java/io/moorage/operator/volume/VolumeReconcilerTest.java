@@ -41,7 +41,6 @@ import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.testing.FakeVolumeOperations;
 import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.RetentionMode;
@@ -300,8 +299,7 @@ class VolumeReconcilerTest {
     }
 
     @Test
-    void tellsStorageNodesTheDefaultsAndReportsAGroupThatDoesNotApplyThem() {
-        nodes.storeFormat(StoreFormat.RULES - 1);
+    void tellsStorageNodesTheDefaults() {
         ready(
                 "v",
                 spec -> spec.versioning(Versioning.ENABLED)
@@ -313,14 +311,12 @@ class VolumeReconcilerTest {
         assertThat(stored.getDefaultRetention().getDays()).isEqualTo(730);
         assertThat(stored.getDefaultRetention().getMode()).isEqualTo(RetentionMode.RETENTION_MODE_COMPLIANCE);
         assertThat(stored.hasDefaultEncryption()).isTrue();
-        awaitCondition("v", Moorage.DEGRADED, "True RulesOnlyForS3");
 
         edit("v", spec -> spec.objectLock(new ObjectLocking(true, null)).s3(null));
         await().atMost(PATIENCE)
                 .until(() -> !nodes.named(group, "v").orElseThrow().getSpec().hasDefaultRetention());
         assertThat(nodes.named(group, "v").orElseThrow().getSpec().hasDefaultEncryption())
                 .isFalse();
-        await().atMost(PATIENCE).until(() -> !message("v", Moorage.DEGRADED).contains("store format"));
     }
 
     @Test

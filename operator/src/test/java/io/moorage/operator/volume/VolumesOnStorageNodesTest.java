@@ -43,14 +43,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the volume and snapshot reconcilers against real storage nodes. */
@@ -58,8 +55,6 @@ class VolumesOnStorageNodesTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
     /** Enough to see that volumes share their queries. To measure the time, set -Dmoorage.many.volumes=500. */
     private static final int MANY = Integer.getInteger("moorage.many.volumes", 100);
-
-    private static final String FORMAT_7 = "store-format-7";
 
     @TempDir
     Path directory;
@@ -71,12 +66,8 @@ class VolumesOnStorageNodesTest {
     private volatile Duration ahead = Duration.ZERO;
 
     @BeforeEach
-    void start(TestInfo test) throws Exception {
-        nodes = InProcessCluster.withoutGroups(
-                directory,
-                "c-node-",
-                3,
-                test.getTags().contains(FORMAT_7) ? Map.of("MOORAGE_STORAGE_MAX_FORMAT", "7") : Map.of());
+    void start() throws Exception {
+        nodes = InProcessCluster.withoutGroups(directory, "c-node-", 3);
         TestControlPlane.createGroups(nodes.client());
         catalogs = new VolumeCatalogs(
                 kubernetes.memories(),
@@ -214,47 +205,6 @@ class VolumesOnStorageNodesTest {
         await().atMost(PATIENCE)
                 .until(() -> nodes.client().volumes(ref("copy").group(), CallOptions.DEFAULT).stream()
                         .anyMatch(volume -> !volume.hasCopying() && volume.getBorrowedExtents() == 1));
-    }
-
-    @Test
-    @Tag(FORMAT_7)
-    void cloneWaitsForItsQuotaAndOutlivesItsSource() throws Exception {
-        create("v", spec -> spec.deletionPolicy(DeletionPolicy.DELETE));
-        awaitReady("v");
-        put("v", "a", 100_000);
-        put("v", "b", 100);
-        VolumeRef source = ref("v");
-        nodes.client().store(source).history().createSnapshot("s", CallOptions.DEFAULT);
-        put("v", "later", 100);
-        for (String name : List.of("copy", "abandoned", "replaced")) {
-            create(name, spec -> spec.cloneFrom(new CloneSource("v", "s", null)).maxEntries(1L));
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThat(String.valueOf(get(name).getStatus()))
-                            .contains("CloneBlocked", "raise quota.entries", "volumeId=null"));
-        }
-        delete("replaced");
-        create("replaced", spec -> {});
-        awaitReady("replaced");
-        assertThat(get("replaced").getStatus().entries()).isZero();
-
-        delete("abandoned");
-        deleteData();
-        delete("v");
-        deleteData();
-        // It is the only copy now, so it is retained.
-        delete("copy");
-        deleteData();
-        assertThat(nodes.client().volumes(source.group(), CallOptions.DEFAULT))
-                .extracting(volume -> volume.getSpec().getName())
-                .doesNotContain("v", "abandoned");
-        create("v", spec -> {});
-        create("copy", spec -> spec.maxEntries(2L));
-        awaitReady("v");
-        awaitReady("copy");
-        assertThat(get("v").getStatus().entries()).isZero();
-        assertThat(get("copy").getStatus().logicalBytes()).isEqualTo(100_100);
-        assertThat(get("copy").getStatus().usedBytes()).isEqualTo(100_100);
-        assertThat(get("copy").getStatus().sharedBytes()).isEqualTo(100_000);
     }
 
     @Test

@@ -165,6 +165,11 @@ public final class ConfigSource {
     }
 
     public long number(String key, long fallback, long min, long max, String description) {
+        return number(key, fallback, min, max, description, "");
+    }
+
+    /** @param remedy is appended to the message about an invalid value */
+    public long number(String key, long fallback, long min, long max, String description, String remedy) {
         keys.add(new Key(key, Kind.NUMBER, Long.toString(fallback), min, max, description));
         String text = value(key, "");
         if (text.isBlank()) {
@@ -173,7 +178,7 @@ public final class ConfigSource {
         try {
             return WholeNumbers.parse(key, text, min, max);
         } catch (IllegalArgumentException e) {
-            problems.add(key + " " + e.getMessage());
+            problems.add(key + " " + e.getMessage() + remedy);
             return fallback;
         }
     }

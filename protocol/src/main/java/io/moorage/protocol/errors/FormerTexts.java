@@ -8,19 +8,16 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Translates between the reasons of refusals and the texts by which earlier releases know them. A group sends only the text until it has
- * {@code StoreFormat.REASONS}, and an earlier API server reads only the text.
+ * The texts of the refusals that have a reason. A log of a format before {@link StoreFormat#REASONS} keeps only the text.
  *
  * <p>These texts cannot change, because they are replicated state. To change what users read, edit {@code StoreMessages} of the client.
  */
 @NullMarked
 public final class FormerTexts {
-    private record Text(ErrorCode code, String template, Pattern pattern) {}
+    private record Text(ErrorCode code, String template) {}
 
     private static final Map<RefusalReason, Text> TEXTS = new EnumMap<>(RefusalReason.class);
 
@@ -72,11 +69,7 @@ public final class FormerTexts {
     private FormerTexts() {}
 
     private static void define(RefusalReason reason, ErrorCode code, String template) {
-        String pattern = Pattern.quote(template)
-                .replace("%d", "\\E(-?\\d{1,19})\\Q")
-                .replace("%s", "\\E(.*)\\Q")
-                .replace("%1$s", "\\E\\1\\Q");
-        TEXTS.put(reason, new Text(code, template, Pattern.compile(pattern, Pattern.DOTALL)));
+        TEXTS.put(reason, new Text(code, template));
     }
 
     /** Returns a failure that callers of every release understand. refusal.proto lists the arguments of each reason. */
@@ -96,27 +89,5 @@ public final class FormerTexts {
     /** Whether an earlier operator wrote this maintenanceFailure of a ScheduledBackup for a run that only extends object locks. */
     public static boolean isOfLockExtension(String maintenanceFailure) {
         return maintenanceFailure.startsWith("object locks, if the repository has any, were not extended: ");
-    }
-
-    /** Returns the detail that a node has sent, or else the detail for which its message stands. The reason may be UNSPECIFIED. */
-    public static RefusalDetail complete(RefusalDetail sent, ErrorCode code, String message) {
-        if (sent.getReason() != RefusalReason.REFUSAL_REASON_UNSPECIFIED) {
-            return sent;
-        }
-        for (Map.Entry<RefusalReason, Text> known : TEXTS.entrySet()) {
-            if (known.getValue().code() != code) {
-                continue;
-            }
-            // The whole message must match, because a key within it can contain any words.
-            Matcher found = known.getValue().pattern().matcher(message);
-            if (found.matches()) {
-                RefusalDetail.Builder refusal = RefusalDetail.newBuilder().setReason(known.getKey());
-                for (int group = 1; group <= found.groupCount(); group++) {
-                    refusal.addArguments(found.group(group));
-                }
-                return refusal.build();
-            }
-        }
-        return sent;
     }
 }

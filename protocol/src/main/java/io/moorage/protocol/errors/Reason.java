@@ -145,7 +145,6 @@ public enum Reason {
     NO_SUCH_GROUP("The cluster has no group with as many replicas as the Volume asks for."),
     ORIGIN_NOT_FOUND("The volume from which entries are to be carried over does not exist."),
     REPLICAS_CHANGING("The volume is changing its number of replicas."),
-    RULES_ONLY_FOR_S3("Default retention or encryption is enforced only for S3, until the store format is raised."),
     SETTINGS_INHERITED("The Volume has taken over the settings of the data that it adopted."),
     DENY_KEPT("A Deny that came with the Volume's data stays in effect, although spec.policy lacks it."),
     SETTINGS_LEFT_OUT("The Volume has adopted data without the former settings that open or delete it."),
@@ -170,7 +169,6 @@ public enum Reason {
     MIGRATION_INTERRUPTED("The move to another group has failed, and is tried again."),
     REWRITE_FAILED("A replica could not be rewritten with the present key."),
     REWRITING("Stored data is being rewritten as spec.encryption asks."),
-    SHARES_DATA("The volume shares data with other volumes, and cannot get its own copy before an upgrade."),
     SHARES_KEY("The volume shares its group, and so its key, with a Volume that names another key."),
 
     // Replication to a second site

@@ -1,27 +1,17 @@
 package io.moorage.protocol.format;
 
 import com.google.common.collect.Iterables;
-import com.google.protobuf.ByteString;
-import io.moorage.protocol.ColdPlaces;
-import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentForms;
-import io.moorage.protocol.GroupId;
-import io.moorage.protocol.StoreLimits;
-import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.Command;
-import io.moorage.protocol.v1.Compare;
 import io.moorage.protocol.v1.Compose;
 import io.moorage.protocol.v1.Content;
 import io.moorage.protocol.v1.Copy;
 import io.moorage.protocol.v1.Extent;
-import io.moorage.protocol.v1.HoldExtents;
 import io.moorage.protocol.v1.KvOperation;
 import io.moorage.protocol.v1.MakeDirectory;
 import io.moorage.protocol.v1.MountCommand;
 import io.moorage.protocol.v1.MountRequest;
-import io.moorage.protocol.v1.MoveExtents;
-import io.moorage.protocol.v1.MovedExtent;
 import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.Transact;
@@ -34,7 +24,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Classifies a command for the rules that hold for all commands: store formats, fencing, restores, exclusive mounts, default encryption,
+ * Classifies a command for the rules that hold for all commands: fencing, restores, exclusive mounts, default encryption,
  * full disks and redirects. {@link #of} is the table. It has no default case, so a new command does not compile without its row.
  *
  * <p>Replicas consult the table while they apply the log. Changing what a row says of a released command needs a new store format.
@@ -51,93 +41,80 @@ public final class CommandTraits {
         DATA
     }
 
-    private int format;
     private boolean isWrite;
     private boolean waitsForRestore;
     private boolean staysInGroup;
     private Space space = Space.NONE;
     private List<String> changedKeys = List.of();
     private List<String> changedTrees = List.of();
-    private List<String> otherKeys = List.of();
     private List<Content> contents = List.of();
     private long revokedLease;
     private long linkTag;
     private @Nullable PosixFields fields;
 
-    private CommandTraits(int format) {
-        this.format = format;
-    }
+    private CommandTraits() {}
 
     /** Returns the row of a command. Never fails, also for a command with invalid arguments. */
     public static CommandTraits of(Command command) {
-        CommandTraits row = switch (command.getOperationCase()) {
+        return switch (command.getOperationCase()) {
             // Entries
             case PUT -> put(command.getPut());
             case APPEND -> append(command.getAppend());
             case COMPOSE -> compose(command.getCompose());
             case DELETE ->
-                write(StoreFormat.FIRST).changesKey(command.getDelete().getKey());
+                write().changesKey(command.getDelete().getKey());
             case DELETE_VERSION ->
-                write(StoreFormat.FIRST).changesKey(command.getDeleteVersion().getKey());
+                write().changesKey(command.getDeleteVersion().getKey());
             case MAKE_DIRECTORY -> makeDirectory(command.getMakeDirectory());
             case REMOVE_DIRECTORY ->
-                write(StoreFormat.FIRST).changesKey(command.getRemoveDirectory().getKey());
+                write().changesKey(command.getRemoveDirectory().getKey());
             case SET_LOCK ->
-                write(StoreFormat.FIRST).changesKey(command.getSetLock().getKey());
+                write().changesKey(command.getSetLock().getKey());
             // Mounts do not show attributes.
-            case SET_ATTRIBUTES ->
-                write(StoreFormat.FIRST)
-                        .names(command.getSetAttributes().getKey())
-                        .takes(Space.RECORDS);
-            case SET_VERSIONING -> write(StoreFormat.FIRST);
+            case SET_ATTRIBUTES -> write().takes(Space.RECORDS);
+            case SET_VERSIONING -> write();
 
             // Trees
             case DELETE_TREE ->
-                write(StoreFormat.FIRST).changesTrees(command.getDeleteTree().getPrefix());
+                write().changesTrees(command.getDeleteTree().getPrefix());
             case RENAME ->
-                write(StoreFormat.FIRST)
+                write()
                         .changesTrees(
                                 command.getRename().getFrom(),
                                 command.getRename().getTo());
-            case COPY -> copy(StoreFormat.FIRST, command.getCopy());
+            case COPY -> copy(command.getCopy());
             case MOVE_TREE ->
-                write(StoreFormat.BUCKET_VOLUMES).takes(Space.RECORDS).staysInGroup();
+                write().takes(Space.RECORDS).staysInGroup();
 
             // Keys and leases. Holders of leases keep them during a restore.
             case TRANSACT -> transact(command.getTransact());
-            case GRANT_LEASE, KEEP_LEASE_ALIVE -> write(StoreFormat.FIRST).waitsForRestore(false);
+            case GRANT_LEASE, KEEP_LEASE_ALIVE -> write().waitsForRestore(false);
             case REVOKE_LEASE ->
-                write(StoreFormat.FIRST).revokes(command.getRevokeLease().getLeaseId());
-            case EXPIRE_LEASES -> other(StoreFormat.FIRST);
+                write().revokes(command.getRevokeLease().getLeaseId());
+            case EXPIRE_LEASES -> other();
 
             // Mounts
             case MOUNT -> mount(command.getMount());
-            case BUILD_TREE -> other(StoreFormat.TREES);
+            case BUILD_TREE -> other();
             case COMPACT_FILE ->
-                other(StoreFormat.TREES)
+                other()
                         .waitsForRestore(true)
                         .brings(command.getCompactFile().getContent())
                         .takes(command.getCompactFile().hasContent() ? Space.RECORDS : Space.NONE);
 
             // Volumes
             case CREATE_VOLUME ->
-                volume(StoreFormat.FIRST, command.getCreateVolume().getSpec()).takes(Space.RECORDS);
+                other().takes(Space.RECORDS);
             case UPDATE_VOLUME -> updateVolume(command.getUpdateVolume().getSpec());
             // Under an exclusive mount, the volume may only seem empty.
             case DELETE_VOLUME ->
                 command.getDeleteVolume().getForce()
-                        ? other(StoreFormat.FIRST)
-                        : other(StoreFormat.FIRST).changesTrees("");
-            case SET_REPLICATION ->
-                other(
-                                command.getSetReplication().getState().getSerializedSize()
-                                                > StoreLimits.MAX_METADATA_BYTES
-                                        ? StoreFormat.TRUE_COPIES
-                                        : StoreFormat.SECOND_SITE)
-                        .waitsForRestore(true);
-            case EMIGRATE -> other(StoreFormat.MIGRATION).staysInGroup();
+                        ? other()
+                        : other().changesTrees("");
+            case SET_REPLICATION -> other().waitsForRestore(true);
+            case EMIGRATE -> other().staysInGroup();
             case IMPORT_RECORDS ->
-                other(StoreFormat.MIGRATION)
+                other()
                         .takes(
                                 command.getImportRecords().hasNext()
                                                 && !command.getImportRecords().getSealed()
@@ -145,73 +122,58 @@ public final class CommandTraits {
                                         : Space.NONE);
 
             // Earlier states
-            case CREATE_PIN ->
-                other(StoreFormat.FIRST)
-                        .needs(
-                                StoreFormat.EARLIER_STATES,
-                                command.getCreatePin().getAsOfVersion() != 0);
-            case RENEW_PIN, RELEASE_PIN, SWEEP_HISTORY -> other(StoreFormat.FIRST);
+            case CREATE_PIN, RENEW_PIN, RELEASE_PIN, SWEEP_HISTORY -> other();
             case COPY_AS_OF ->
-                copy(StoreFormat.EARLIER_STATES, command.getCopyAsOf().getCopy());
+                copy(command.getCopyAsOf().getCopy());
             case RESTORE_STATE ->
-                write(StoreFormat.EARLIER_STATES)
+                write()
                         .changesTrees(command.getRestoreState().getPath())
                         .takes(Space.RECORDS);
             case START_RESTORE ->
-                write(StoreFormat.LARGE_RESTORES)
+                write()
                         .changesTrees(command.getStartRestore().getPath())
                         .takes(Space.RECORDS);
-            case CONTINUE_RESTORE -> other(StoreFormat.LARGE_RESTORES);
+            case CONTINUE_RESTORE -> other();
             case START_CLONE ->
-                volume(StoreFormat.CLONES, command.getStartClone().getSpec())
+                other()
                         .takes(Space.RECORDS)
                         .staysInGroup();
-            case CONTINUE_CLONE -> other(StoreFormat.CLONES).takes(Space.DATA);
+            case CONTINUE_CLONE -> other().takes(Space.DATA);
 
             // Extents
             case JOIN_EXTENTS ->
-                other(StoreFormat.JOINS)
+                other()
                         .waitsForRestore(true)
                         .brings(Content.newBuilder()
                                 .setStored(command.getJoinExtents().getJoined())
                                 .build());
-            case CLAIM_CHUNKS -> other(StoreFormat.FORMS);
-            case NOTE_READS -> other(StoreFormat.COLD_STORES);
-            case HOLD_EXTENTS -> hold(command.getHoldExtents());
-            case MOVE_EXTENTS -> move(command.getMoveExtents());
-            case RELEASE_EXTENTS, CONFIRM_RELEASES -> other(StoreFormat.DATA_GROUPS);
+            case HOLD_EXTENTS -> other().takes(Space.RECORDS);
+            case CLAIM_CHUNKS, NOTE_READS, MOVE_EXTENTS, RELEASE_EXTENTS, CONFIRM_RELEASES -> other();
 
             // The group
-            case SET_CLOSED -> other(StoreFormat.CLOSING);
-            case SET_REDUNDANCY -> other(StoreFormat.REDUNDANCY);
-            case BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, OPERATION_NOT_SET -> other(StoreFormat.FIRST);
+            case SET_CLOSED, SET_REDUNDANCY, BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, OPERATION_NOT_SET -> other();
         };
-        return row.needs(StoreFormat.SECOND_SITE, command.getFence() != 0);
     }
 
     private static CommandTraits put(Put put) {
-        return write(StoreFormat.FIRST)
+        return write()
                 .changesKey(put.getKey())
                 .brings(put.getContent())
                 .takes(Space.RECORDS)
                 .gives(
                         put.hasPosix() ? put.getPosix() : null,
-                        put.getPrecondition().getLinkTag())
-                .needs(
-                        StoreFormat.CLUSTER_KEYS,
-                        !EntryEncryption.keyName(put.getAttributesList()).isEmpty());
+                        put.getPrecondition().getLinkTag());
     }
 
     private static CommandTraits append(Append append) {
-        return write(StoreFormat.FIRST)
+        return write()
                 .changesKey(append.getKey())
                 .brings(append.getContent())
-                .takes(Space.RECORDS)
-                .needs(StoreFormat.CLUSTER_KEYS, append.getPrecondition().hasHasAttribute());
+                .takes(Space.RECORDS);
     }
 
     private static CommandTraits compose(Compose compose) {
-        return write(StoreFormat.FIRST)
+        return write()
                 .changesKey(compose.getKey())
                 .takes(Space.RECORDS)
                 .gives(
@@ -220,16 +182,15 @@ public final class CommandTraits {
     }
 
     private static CommandTraits makeDirectory(MakeDirectory make) {
-        return write(StoreFormat.FIRST)
+        return write()
                 .changesKey(make.getKey())
                 .takes(Space.RECORDS)
                 .gives(make.hasPosix() ? make.getPosix() : null, 0);
     }
 
-    private static CommandTraits copy(int format, Copy copy) {
-        return write(format)
+    private static CommandTraits copy(Copy copy) {
+        return write()
                 .changesTrees(copy.getTo())
-                .names(copy.getFrom())
                 .takes(Space.RECORDS)
                 .gives(
                         copy.hasPosix() ? copy.getPosix() : null,
@@ -237,19 +198,14 @@ public final class CommandTraits {
     }
 
     private static CommandTraits transact(Transact transact) {
-        CommandTraits row = other(StoreFormat.FIRST);
+        CommandTraits row = other();
         row.changedKeys = new ArrayList<>();
-        row.otherKeys = new ArrayList<>();
-        for (Compare compare : transact.getCompareList()) {
-            row.otherKeys.add(compare.getKey());
-        }
         for (KvOperation operation : Iterables.concat(transact.getSuccessList(), transact.getOtherwiseList())) {
             switch (operation.getOperationCase()) {
                 case PUT -> row.changedKeys.add(operation.getPut().getKey());
                 case INCREMENT -> row.changedKeys.add(operation.getIncrement().getKey());
                 case DELETE -> row.changedKeys.add(operation.getDelete().getKey());
-                case GET -> row.otherKeys.add(operation.getGet().getKey());
-                case RANGE, OPERATION_NOT_SET -> {}
+                case GET, RANGE, OPERATION_NOT_SET -> {}
             }
             row.isWrite |= !operation.hasGet() && !operation.hasRange();
             if (operation.hasPut() || operation.hasIncrement()) {
@@ -265,17 +221,13 @@ public final class CommandTraits {
         // A session outlasts a time without writes, so that its mount loses neither locks nor open files.
         boolean keepsSession =
                 call.hasRenewSession() || call.hasCloseSession() || (call.hasBatch() && mount.getStepsCount() == 0);
-        CommandTraits row = keepsSession ? other(StoreFormat.TREES) : write(StoreFormat.TREES);
+        CommandTraits row = keepsSession ? other() : write();
         row.contents = new ArrayList<>(List.of(mount.getContent()));
         for (MountCommand step : mount.getStepsList()) {
             row.contents.add(step.getContent());
         }
         return row.waitsForRestore(!call.hasRenewSession())
-                .takes(takesSpace(mount) ? Space.RECORDS : Space.NONE)
-                .needs(
-                        StoreFormat.LINKS,
-                        call.hasLink() || call.hasCreateUnnamed() || call.hasExchange() || call.hasCopy())
-                .needs(StoreFormat.LINKS, call.hasOpenExclusive() || call.hasBatch() || mount.getEvicts());
+                .takes(takesSpace(mount) ? Space.RECORDS : Space.NONE);
     }
 
     private static boolean takesSpace(MountCommand mount) {
@@ -289,58 +241,21 @@ public final class CommandTraits {
                 || mount.getStepsList().stream().anyMatch(CommandTraits::takesSpace);
     }
 
-    /** A volume may ask for compression and deduplication in any format, and gets them later. Encryption cannot wait. */
-    private static CommandTraits volume(int format, VolumeSpec spec) {
-        return other(format)
-                .needs(
-                        StoreFormat.BUCKET_VOLUMES,
-                        spec.getVersioningValue() != 0 || spec.getName().contains("."))
-                .needs(StoreFormat.ENCRYPTION, spec.getForm().getKeyGeneration() != 0);
-    }
-
     /** Versioning makes mounts read-only, and cannot always be turned off again. */
     private static CommandTraits updateVolume(VolumeSpec spec) {
-        CommandTraits row = volume(StoreFormat.FIRST, spec).staysInGroup();
+        CommandTraits row = other().staysInGroup();
         return spec.getVersioning() == VersioningState.VERSIONING_STATE_UNVERSIONED ? row : row.changesTrees("");
     }
 
-    private static CommandTraits hold(HoldExtents hold) {
-        ByteString source = hold.getSource().getGroupId();
-        return other(StoreFormat.DATA_GROUPS)
-                .takes(Space.RECORDS)
-                .needs(
-                        StoreFormat.FORMS,
-                        hold.getExtentsList().stream()
-                                .anyMatch(extent -> extent.getStoredLength() > StoreLimits.MAX_EXTENT_BYTES))
-                .needs(StoreFormat.MIGRATION, hold.getOwner().getMigrations() > 0)
-                .needs(
-                        StoreFormat.REDUNDANCY,
-                        source.size() == 16
-                                && ErasureCode.of(GroupId.of(source)).isPresent());
-    }
-
-    private static CommandTraits move(MoveExtents move) {
-        List<MovedExtent> extents = move.getExtentsList();
-        return other(StoreFormat.DATA_GROUPS)
-                .needs(StoreFormat.FORMS, extents.stream().anyMatch(MovedExtent::hasForm))
-                .needs(StoreFormat.COLD_STORES, extents.stream().anyMatch(moved -> ColdPlaces.isCold(moved.getTo())))
-                .needs(StoreFormat.SEPARATION, extents.stream().anyMatch(MovedExtent::hasLenderId));
-    }
-
     /** Begins the row of a command that changes what clients read. */
-    private static CommandTraits write(int format) {
-        CommandTraits row = new CommandTraits(format);
+    private static CommandTraits write() {
+        CommandTraits row = new CommandTraits();
         row.isWrite = true;
         return row.waitsForRestore(true);
     }
 
-    private static CommandTraits other(int format) {
-        return new CommandTraits(format);
-    }
-
-    private CommandTraits needs(int newer, boolean condition) {
-        format = condition ? Math.max(format, newer) : format;
-        return this;
+    private static CommandTraits other() {
+        return new CommandTraits();
     }
 
     private CommandTraits waitsForRestore(boolean waits) {
@@ -368,11 +283,6 @@ public final class CommandTraits {
         return this;
     }
 
-    private CommandTraits names(String key) {
-        otherKeys = List.of(key);
-        return this;
-    }
-
     private CommandTraits revokes(long lease) {
         revokedLease = lease;
         return this;
@@ -386,36 +296,7 @@ public final class CommandTraits {
     private CommandTraits gives(@Nullable PosixFields posix, long tag) {
         fields = posix;
         linkTag = tag;
-        return needs(StoreFormat.TREES, posix != null).needs(StoreFormat.LINKS, tag != 0);
-    }
-
-    /** Returns the store format that the command needs: in an older one it must not be proposed. */
-    public int requiredFormat() {
-        int required = format;
-        for (String key : Iterables.concat(changedKeys, changedTrees, otherKeys)) {
-            // Keys of S3 may begin with a slash, also below the prefix of hidden keys.
-            if (key.startsWith("/") || key.startsWith("\u0001/")) {
-                required = Math.max(required, StoreFormat.BUCKET_VOLUMES);
-            }
-        }
-        for (Content content : contents) {
-            for (Extent extent : content.getStored().getExtentsList()) {
-                required = Math.max(required, formatOf(extent));
-            }
-        }
-        return required;
-    }
-
-    private static int formatOf(Extent extent) {
-        if (extent.getHole()) {
-            return StoreFormat.TREES;
-        }
-        if (extent.hasForm()) {
-            return StoreFormat.FORMS;
-        }
-        return !extent.getGroupId().isEmpty() || extent.getStoredLength() > StoreLimits.EXTENT_BYTES
-                ? StoreFormat.DATA_GROUPS
-                : StoreFormat.FIRST;
+        return this;
     }
 
     /** Whether a standby, and a primary without its write lease, refuse the command. */

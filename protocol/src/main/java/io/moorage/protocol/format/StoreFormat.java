@@ -3,7 +3,7 @@ package io.moorage.protocol.format;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Names each store format by what it brought ({@code docs/development/design/upgrades.md}). A format that brought several things has
+ * Names the store formats that the code asks for by what they brought ({@code docs/development/design/upgrades.md}). A format that brought several things has
  * several names. A group has a feature if its format is at least that of the feature.
  */
 @NullMarked
@@ -29,9 +29,6 @@ public final class StoreFormat {
     /** Clones, which borrow the extents of their sources. */
     public static final int CLONES = 6;
 
-    /** Roles, checkpoints and fencing tokens for a second site. */
-    public static final int SECOND_SITE = 6;
-
     /** Extents can be compressed, deduplicated and encrypted. */
     public static final int FORMS = 7;
 
@@ -46,9 +43,6 @@ public final class StoreFormat {
 
     /** An unfinished clone is usable. */
     public static final int USABLE_CLONES = 8;
-
-    /** Restores of any size are atomic. */
-    public static final int LARGE_RESTORES = 8;
 
     /** Entries that are not sealed name a key of the cluster. */
     public static final int CLUSTER_KEYS = 8;
@@ -70,9 +64,6 @@ public final class StoreFormat {
 
     /** Hard links and exclusive mounts; mounts exchange names and share extents. */
     public static final int LINKS = 13;
-
-    /** A group stores its redundancy, and can be striped. */
-    public static final int REDUNDANCY = 14;
 
     /** A group applies default retention and encryption, all of the quota of entries, and shares of leases. */
     public static final int RULES = 15;
@@ -127,6 +118,9 @@ public final class StoreFormat {
 
     /** A reader cannot pin an earlier state that only other readers keep. */
     public static final int UNCHAINED_READERS = 20;
+
+    /** The format of the last release. A group serves clients only when it has at least this format. */
+    public static final int LAST_RELEASED = 19;
 
     /** The newest format that this build supports. */
     public static final int NEWEST = 20;

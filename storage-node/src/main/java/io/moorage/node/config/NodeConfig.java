@@ -169,12 +169,14 @@ public record NodeConfig(
                         (int) settings.number(
                                 "storage.max-format",
                                 StoreFormat.NEWEST,
-                                StoreFormat.FIRST,
+                                StoreFormat.LAST_RELEASED,
                                 StoreFormat.NEWEST,
                                 "Newest store format that the node agrees to. Under an operator, the"
                                         + " lowest value of all nodes holds for every group. With the format of the"
                                         + " previous release, that release can still be started after an upgrade,"
-                                        + " and features that need a newer format are unavailable."),
+                                        + " and features that need a newer format are unavailable.",
+                                "; remove the setting, or override it with MOORAGE_STORAGE_MAX_FORMAT="
+                                        + StoreFormat.LAST_RELEASED),
                         settings.flag(
                                 "upgrade.await-operator",
                                 false,

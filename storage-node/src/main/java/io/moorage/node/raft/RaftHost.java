@@ -35,7 +35,6 @@ import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.rpc.PeerClient.PreVote;
 import io.moorage.node.store.command.Versions;
 import io.moorage.protocol.GroupId;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.PreVoteRequest;
@@ -323,7 +322,7 @@ public final class RaftHost implements AutoCloseable {
 
     /** See {@link TimeCorrection#run}. For a group that this node leads, and one thread at a time. */
     public void correctTime(UUID group) {
-        if (replica(group).store().format() >= StoreFormat.TIME_CORRECTION) {
+        if (formatUpgrade.isServing(group)) {
             timeCorrection.run(new LedGroup(groups, peers, group));
         }
     }

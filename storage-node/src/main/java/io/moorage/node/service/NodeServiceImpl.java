@@ -7,14 +7,12 @@ import io.moorage.node.disk.DiskSpace;
 import io.moorage.node.disk.StorageDirectory;
 import io.moorage.node.raft.RaftHost;
 import io.moorage.node.raft.ratis.RatisSettings;
-import io.moorage.node.rpc.CallException;
 import io.moorage.node.scrub.Scrubber;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.protocol.BuildVersion;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.errors.Reasons;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.tasks.TaskRunner;
 import io.moorage.protocol.v1.AllowFormatRequest;
@@ -26,7 +24,6 @@ import io.moorage.protocol.v1.DescribeRequest;
 import io.moorage.protocol.v1.DescribeResponse;
 import io.moorage.protocol.v1.EraseReplicaRequest;
 import io.moorage.protocol.v1.EraseReplicaResponse;
-import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.GetKeysRequest;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.NodeServiceGrpc;
@@ -224,7 +221,6 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
             }
             Command command =
                     Command.newBuilder().setSetRedundancy(request.getChange()).build();
-            raft.formatUpgrade().check(group, command);
             Result result = raft.propose(group, command).join();
             if (result.hasFailure()) {
                 throw Refusal.of(
@@ -292,12 +288,6 @@ public final class NodeServiceImpl extends NodeServiceGrpc.NodeServiceImplBase {
     @Override
     public void setKeys(SetKeysRequest request, StreamObserver<SetKeysResponse> observer) {
         GrpcCalls.answer(executor, observer, () -> {
-            if (config.storage().maxFormat() < StoreFormat.ENCRYPTION) {
-                throw CallException.refused(
-                        ErrorCode.ERROR_CODE_UNSAFE,
-                        "storage.max-format is " + config.storage().maxFormat() + "; encryption needs "
-                                + StoreFormat.ENCRYPTION);
-            }
             raft.encrypted().setKeys(GrpcCalls.groupId(request.getGroupId()), request.getKeys());
             return SetKeysResponse.getDefaultInstance();
         });

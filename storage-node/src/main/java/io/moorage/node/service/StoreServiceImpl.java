@@ -102,32 +102,58 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
     private CompletableFuture<Answer.Builder> start(Call call) {
         long deadline = GrpcCalls.deadline(call.getTimeoutMs());
         try {
-            return switch (call.getCallCase()) {
-                case SUBMIT -> submit(call.getSubmit(), deadline);
-                case STAT -> stat(call.getStat(), deadline);
-                case READ_CONTENTS -> readContents(call.getReadContents(), deadline);
-                case LIST -> list(call.getList(), deadline);
-                case LIST_VOLUMES -> listVolumes(call.getListVolumes(), deadline);
-                case CHANGES -> feed.changes(call.getChanges(), deadline);
-                case AWAIT -> feed.await(call.getAwait(), deadline);
-                case READ_LOG -> feed.readLog(call.getReadLog());
-                case READ_LEASE -> readLease(call.getReadLease(), deadline);
-                case LIST_VERSIONS -> listVersions(call.getListVersions(), deadline);
-                case READ_HISTORY -> readHistory(call.getReadHistory(), deadline);
-                case EXPORT -> export(call.getExport(), deadline);
-                case READ_TREE -> readTree(call.getReadTree(), deadline);
-                case CALL_NOT_SET -> throw Refusal.invalid("this node does not know this kind of call; upgrade it");
-            };
+            UUID group = GrpcCalls.groupId(groupOf(call));
+            return raft.formatUpgrade().isServing(group)
+                    ? dispatch(call, deadline)
+                    : raft.formatUpgrade().raiseNow(group).thenComposeAsync(raised -> dispatch(call, deadline), reads);
         } catch (RuntimeException | OutOfMemoryError e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    private static ByteString groupOf(Call call) {
+        return switch (call.getCallCase()) {
+            case SUBMIT -> call.getSubmit().getGroupId();
+            case STAT -> call.getStat().getGroupId();
+            case READ_CONTENTS -> call.getReadContents().getGroupId();
+            case LIST -> call.getList().getGroupId();
+            case LIST_VOLUMES -> call.getListVolumes().getGroupId();
+            case CHANGES -> call.getChanges().getGroupId();
+            case AWAIT -> call.getAwait().getGroupId();
+            case READ_LOG -> call.getReadLog().getGroupId();
+            case READ_LEASE -> call.getReadLease().getGroupId();
+            case LIST_VERSIONS -> call.getListVersions().getGroupId();
+            case READ_HISTORY -> call.getReadHistory().getGroupId();
+            case EXPORT -> call.getExport().getGroupId();
+            case READ_TREE -> call.getReadTree().getGroupId();
+            case CALL_NOT_SET -> throw Refusal.invalid("this node does not know this kind of call; upgrade it");
+        };
+    }
+
+    private CompletableFuture<Answer.Builder> dispatch(Call call, long deadline) {
+        return switch (call.getCallCase()) {
+            case SUBMIT -> submit(call.getSubmit(), deadline);
+            case STAT -> stat(call.getStat(), deadline);
+            case READ_CONTENTS -> readContents(call.getReadContents(), deadline);
+            case LIST -> list(call.getList(), deadline);
+            case LIST_VOLUMES -> listVolumes(call.getListVolumes(), deadline);
+            case CHANGES -> feed.changes(call.getChanges(), deadline);
+            case AWAIT -> feed.await(call.getAwait(), deadline);
+            case READ_LOG -> feed.readLog(call.getReadLog());
+            case READ_LEASE -> readLease(call.getReadLease(), deadline);
+            case LIST_VERSIONS -> listVersions(call.getListVersions(), deadline);
+            case READ_HISTORY -> readHistory(call.getReadHistory(), deadline);
+            case EXPORT -> export(call.getExport(), deadline);
+            case READ_TREE -> readTree(call.getReadTree(), deadline);
+            case CALL_NOT_SET -> throw new IllegalArgumentException("the call is empty");
+        };
     }
 
     private CompletableFuture<Answer.Builder> submit(SubmitRequest request, long deadline) {
         UUID group = GrpcCalls.groupId(request.getGroupId());
         CommandValidator.check(request.getCommand());
         if (!LostInlineGuard.concerns(request.getCommand()) || !raft.isLeader(group)) {
-            return raiseAndPropose(group, request, deadline);
+            return propose(group, request, deadline);
         }
         ReadConcern local = ReadConcern.newBuilder()
                 .setConsistency(Consistency.CONSISTENCY_EVENTUAL)
@@ -136,19 +162,10 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                     LostInlineGuard.check(view, request.getCommand(), raft.isOnlyMember(group));
                     return Answer.newBuilder();
                 })
-                .thenCompose(checked -> raiseAndPropose(group, request, deadline));
-    }
-
-    private CompletableFuture<Answer.Builder> raiseAndPropose(UUID group, SubmitRequest request, long deadline) {
-        return raft.formatUpgrade().mustRaiseBefore(group, request.getCommand())
-                ? raft.formatUpgrade()
-                        .raiseNow(group)
-                        .thenComposeAsync(raised -> propose(group, request, deadline), reads)
-                : propose(group, request, deadline);
+                .thenCompose(checked -> propose(group, request, deadline));
     }
 
     private CompletableFuture<Answer.Builder> propose(UUID group, SubmitRequest request, long deadline) {
-        raft.formatUpgrade().check(group, request.getCommand());
         raft.replica(group).store().checkHasNotLeft(request.getCommand());
         if (request.getCommand().hasHoldExtents()
                 && !request.getCommand().getHoldExtents().getReferenced()

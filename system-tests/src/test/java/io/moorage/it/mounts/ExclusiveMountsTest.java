@@ -14,7 +14,6 @@ import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.it.RestClient;
-import io.moorage.it.RestCluster;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
 import io.moorage.it.s3.S3Clients;
@@ -28,7 +27,6 @@ import io.moorage.protocol.v1.MountError;
 import io.moorage.protocol.v1.MountRequest;
 import io.moorage.protocol.v1.MountResponse;
 import io.moorage.testkit.TestControlPlane;
-import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -391,23 +389,5 @@ class ExclusiveMountsTest {
     private RestClient user(String name, ClusterRole role, AccessGrant.Access access) {
         AccessKey key = S3Fixture.users().add(name, role, List.of(new AccessGrant(volume, "", access)), List.of());
         return new RestClient(S3Fixture.api().toString(), TestUsers.basic(key));
-    }
-
-    @Test
-    void aClusterOfTheFormerFormatRefusesWithARemedy(@TempDir Path data) throws Exception {
-        try (RestCluster former =
-                new RestCluster(data, RestCluster.LIMITS, Map.of("MOORAGE_STORAGE_MAX_FORMAT", "12"))) {
-            RestClient api = new RestClient(former.url());
-            String spec = "{\"name\":\"v\",\"mountable\":true}";
-            assertStatus(api.send("POST", "/storage/volumes", spec, "Content-Type", "application/json"), 201);
-            MountCalls mount = new MountCalls(URI.create(former.url()), TestUsers.ADMIN, "v", "");
-            mount.open();
-            MountResponse refusal = mount.call(opening("pod"), NONE).response();
-            assertThat(refusal.getError()).isEqualTo(MountError.MOUNT_ERROR_INVALID);
-            assertThat(refusal.getMessage()).contains("being upgraded", "remove that setting");
-            assertThat(RestClient.json(api.send("GET", "/storage/volumes/v/mounts", (String) null))
-                            .get("items"))
-                    .isEmpty();
-        }
     }
 }

@@ -28,7 +28,6 @@ import io.moorage.objectstore.TargetLocation.Credential;
 import io.moorage.protocol.AesGcm;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.ExtentForms;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tasks.Pace;
 import io.moorage.protocol.v1.Codec;
 import io.moorage.protocol.v1.Extent;
@@ -68,7 +67,6 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,11 +87,6 @@ class ClusterKeyFormsTest {
     private final S3Client s3 = S3Clients.alice();
     private final String name = "cluster-key-" + NAMES.incrementAndGet();
     private final VolumeStore volume = S3Fixture.volume(name);
-
-    @BeforeEach
-    void awaitFormat() {
-        await().atMost(PATIENCE).until(() -> volume.versions().storeFormat() >= StoreFormat.CLUSTER_KEYS);
-    }
 
     @AfterEach
     void close() {

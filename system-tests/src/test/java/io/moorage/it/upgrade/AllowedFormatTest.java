@@ -4,16 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.moorage.client.CallOptions;
 import io.moorage.client.cluster.Members;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.rpc.ClusterAdmin;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.format.StoreFormat;
-import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Member;
-import io.moorage.protocol.v1.SetClosed;
 import io.moorage.protocol.v1.Volume;
 import io.moorage.testkit.InProcessCluster;
 import io.moorage.testkit.TestControlPlane;
@@ -27,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The format at which new groups begin, and how far nodes that await an operator raise it. */
 class AllowedFormatTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
-    private static final int HELD = 3;
+    private static final int HELD = StoreFormat.LAST_RELEASED;
 
     @TempDir
     Path directory;
@@ -52,14 +49,14 @@ class AllowedFormatTest {
                     .map(node -> Members.on(node.info().orElseThrow(), 0))
                     .toList();
             GroupId group = GroupId.random();
-            allow(cluster, HELD);
             admin.createGroup(nodes.get(0).address(), group, members);
             admin.createGroup(nodes.get(1).address(), group, members);
             createVolume(cluster, group);
             assertThat(format(cluster, group))
-                    .as("although a member has no replica yet")
+                    .as("although a member has no replica yet, and the operator has not called")
                     .isEqualTo(HELD);
 
+            allow(cluster, HELD);
             cluster.stop(2);
             cluster.start(2);
             await().atMost(PATIENCE)
@@ -68,19 +65,11 @@ class AllowedFormatTest {
                                     .hasValueSatisfying(info ->
                                             assertThat(info.getAllowedFormat()).isZero()));
             admin.createGroup(nodes.get(2).address(), group, members);
-            Command needsMore = Command.newBuilder()
-                    .setSetClosed(SetClosed.getDefaultInstance())
-                    .build();
-            await().atMost(PATIENCE)
-                    .untilAsserted(() -> assertThatThrownBy(() -> cluster.client()
-                                    .submit(group, needsMore, CallOptions.DEFAULT.withDeadline(Duration.ofMillis(500))))
-                            .hasMessageContaining(
-                                    "the operator allows store format 4 when all storage nodes support it"));
+            TestControlPlane.createVolume(cluster.client(), group, "w", Consistency.CONSISTENCY_STRONG);
             assertThat(format(cluster, group)).isEqualTo(HELD);
 
             allow(cluster, StoreFormat.NEWEST);
-            cluster.client().submit(group, needsMore, CallOptions.DEFAULT.withDeadline(PATIENCE));
-            assertThat(format(cluster, group)).isEqualTo(StoreFormat.NEWEST);
+            await().atMost(PATIENCE).until(() -> format(cluster, group) == StoreFormat.NEWEST);
         }
     }
 

@@ -5,16 +5,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.moorage.admin.placement.RelocationRules;
+import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.cluster.ClusterSnapshot;
+import io.moorage.client.cluster.NodeReport;
 import io.moorage.client.volume.MoorageClient;
+import io.moorage.node.config.NodeConfig;
 import io.moorage.node.kv.RocksKeyValueStore;
 import io.moorage.node.kv.RocksResources;
 import io.moorage.node.store.GroupStore;
 import io.moorage.node.store.command.Versions;
+import io.moorage.protocol.GroupId;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
 import io.moorage.protocol.v1.ReplicaState;
 import io.moorage.protocol.v1.VersioningState;
@@ -37,7 +43,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Opens the storage directories of the former store format with this build ({@link FormerRelease}). */
 class FormatUpgradeTest {
     private static final String MAX_FORMAT = "MOORAGE_STORAGE_MAX_FORMAT";
-    private static final int FORMER = StoreFormat.FIRST;
+    private static final int FORMER = StoreFormat.LAST_RELEASED;
+
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @TempDir
     Path directory;
@@ -64,11 +72,6 @@ class FormatUpgradeTest {
             cluster.restart(0, upgraded);
             cluster.restart(1, upgraded);
             cluster.check();
-            assertThatThrownBy(() -> enableVersioning(cluster))
-                    .isInstanceOfSatisfying(
-                            MoorageException.class,
-                            e -> assertThat(e.code()).isEqualTo(ErrorCode.ERROR_CODE_UNAVAILABLE))
-                    .hasMessageContaining("the group is being upgraded");
             assertThat(formats(cluster)).containsExactly(FORMER, FORMER, FORMER);
 
             cluster.restart(2, upgraded);
@@ -79,19 +82,49 @@ class FormatUpgradeTest {
         }
     }
 
-    /** The previous build stopped at format 3. */
+    /** Node 0 imitates a build of format 14, which neither its leader nor a client may use. */
     @Test
-    void groupOfFormat3IsRaised() throws Exception {
-        FormerRelease.unpack("1-nodes.zip", directory);
-        try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of(MAX_FORMAT, "3"))) {
-            await().atMost(Duration.ofSeconds(30))
-                    .untilAsserted(() -> assertThat(formats(cluster)).containsExactly(3));
-            enableVersioning(cluster);
+    void groupServesOnlyWhenNoMemberThatAnswersIsOlderThanTheLastRelease() throws Exception {
+        FormerRelease.unpack("3-nodes.zip", directory);
+        try (FormerRelease cluster = new FormerRelease(directory, 3, Map.of(), FormerRelease.FIRST_PORT, 0, 1, 2)) {
+            NodeConfig present = cluster.config(0);
+            cluster.start(0, withMaxFormat(present, 14));
+            cluster.start(1, cluster.config(1));
+            MoorageClient client = cluster.client();
+            GroupId group = await().atMost(PATIENCE)
+                    .until(() -> new ClusterSnapshot(client.admin().describe(PATIENCE)).ledGroups(), led -> !led.isEmpty())
+                    .getFirst()
+                    .id();
+            for (NodeReport leader : client.admin().describe(PATIENCE).subList(0, 2)) {
+                await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> {
+                    client.admin().transferLeadership(group, leader.info().map(NodeInfo::getId), PATIENCE);
+                    assertThatThrownBy(() -> client.volumes(group, CallOptions.DEFAULT.withDeadline(Duration.ofMillis(500))))
+                            .isInstanceOfSatisfying(MoorageException.class, e -> {
+                                assertThat(e.code()).isEqualTo(ErrorCode.ERROR_CODE_UNAVAILABLE);
+                                assertThat(e.getMessage().contains("the group is being upgraded"))
+                                        .as("the leader refuses, unless it is the older node")
+                                        .isEqualTo(!leader.isBeforeLastRelease());
+                            })
+                            .hasMessageContainingAll("node-0", "runs an older version; finish the upgrade");
+                });
+            }
+            assertThat(formats(cluster)).hasSize(2).allMatch(format -> format < StoreFormat.LAST_RELEASED);
+
+            cluster.stop(0);
+            cluster.start(2, cluster.config(2));
             cluster.check();
-            cluster.restart(0, Map.of(MAX_FORMAT, "" + StoreFormat.NEWEST));
-            awaitNewestFormat(cluster, 1);
+            assertThat(formats(cluster)).as("the way back stays open").doesNotContain(StoreFormat.NEWEST);
+
+            cluster.start(0, present);
+            awaitNewestFormat(cluster, 3);
             cluster.check();
         }
+    }
+
+    @Test
+    void maxFormatBelowTheLastReleaseIsRefused() {
+        assertThatThrownBy(() -> new FormerRelease(directory, 1, Map.of(MAX_FORMAT, "18")))
+                .hasMessageContainingAll("storage.max-format", "18", "remove the setting", MAX_FORMAT + "=19");
     }
 
     @Test
@@ -105,16 +138,14 @@ class FormatUpgradeTest {
     @Test
     void volumesThatShareDataSinceFormat9MigrateWithTheirOwnCopy() throws Exception {
         FormerRelease.unpack(FormerClones.RESOURCE, directory);
-        try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of(MAX_FORMAT, "9"))) {
+        try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of())) {
             FormerClones clones = new FormerClones(cluster);
             clones.check();
-            assertThat(formats(cluster)).containsExactly(9);
-            cluster.restart(0, Map.of(MAX_FORMAT, "" + StoreFormat.NEWEST));
             awaitNewestFormat(cluster, 1);
             clones.offloadSome();
 
             clones.migrate("orphan");
-            await().atMost(Duration.ofSeconds(30))
+            await().atMost(PATIENCE)
                     .untilAsserted(() -> assertThat(clones.volumes()).noneMatch(Volume::hasTombstone));
             clones.check();
 
@@ -144,12 +175,9 @@ class FormatUpgradeTest {
     @Test
     void treeOfFormat12GetsHardLinksWhenItIsRaised() throws Exception {
         FormerRelease.unpack(FormerTree.resource(12), directory);
-        try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of(MAX_FORMAT, "12"))) {
+        try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of())) {
             FormerTree tree = new FormerTree(cluster);
             tree.checkAndRestore();
-            assertThatThrownBy(tree::linkRestoreAndClone).hasMessageContaining("the group is being upgraded");
-            cluster.restart(0, Map.of(MAX_FORMAT, "" + StoreFormat.NEWEST));
-            awaitNewestFormat(cluster, 1);
             tree.linkRestoreAndClone();
         }
     }
@@ -157,15 +185,11 @@ class FormatUpgradeTest {
     @Test
     void treeOfFormat14GetsItsRulesWhenItIsRaised() throws Exception {
         FormerRelease.unpack(FormerTree.resource(14), directory);
-        try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of(MAX_FORMAT, "14"))) {
+        try (FormerRelease cluster = new FormerRelease(directory, 1, Map.of())) {
             FormerTree tree = new FormerTree(cluster);
             tree.checkAndRestore();
             tree.linkRestoreAndClone();
             tree.retainByDefault();
-            assertThat(tree.locksNewVersions()).isFalse();
-
-            cluster.restart(0, Map.of(MAX_FORMAT, "" + StoreFormat.NEWEST));
-            awaitNewestFormat(cluster, 1);
             assertThat(tree.locksNewVersions()).isTrue();
         }
     }
@@ -180,7 +204,7 @@ class FormatUpgradeTest {
         checkEqualStates(0, 1, 2);
     }
 
-    /** The absent node was the leader. Of the other two, only one has the last writes. */
+    /** The absent node was the leader. In formats 14 and 19, only one of the other two has the last writes. */
     @ParameterizedTest
     @ValueSource(ints = {2, 14, 19})
     void killedNodesReplayTheirLogsWithoutTheThird(int format) throws Exception {
@@ -200,15 +224,14 @@ class FormatUpgradeTest {
     private void checkKilled(FormerRelease cluster, int running) throws IOException {
         MoorageClient client = cluster.client();
         assertThat(KilledNodes.describe(client)).isEqualTo(Files.readAllLines(directory.resolve(KilledNodes.CONTENTS)));
-        if (running == 3) {
-            awaitNewestFormat(cluster, running);
-        }
+        int format = running == 3 ? StoreFormat.NEWEST : StoreFormat.LAST_RELEASED;
         TestControlPlane.createVolume(client, KilledNodes.GROUP, "new", Consistency.CONSISTENCY_STRONG);
-        await().atMost(Duration.ofSeconds(30)).untilAsserted(() -> {
+        await().atMost(PATIENCE).untilAsserted(() -> {
             List<ReplicaInfo> replicas = replicas(cluster);
             assertThat(replicas).hasSize(running).allSatisfy(replica -> {
                 assertThat(replica.getState()).as(replica.getReason()).isEqualTo(ReplicaState.REPLICA_STATE_READY);
                 assertThat(replica.getMissingExtents()).isZero();
+                assertThat(replica.getStoreFormat()).isEqualTo(format);
                 assertThat(replica.getAppliedIndex()).isEqualTo(replicas.getFirst().getAppliedIndex());
             });
         });
@@ -230,6 +253,20 @@ class FormatUpgradeTest {
         }
     }
 
+    /** Returns a configuration that no setting permits. */
+    private static NodeConfig withMaxFormat(NodeConfig config, int format) {
+        NodeConfig.Storage storage = config.storage();
+        return new NodeConfig(
+                config.node(),
+                new NodeConfig.Storage(storage.directory(), storage.reserveBytes(), format, false),
+                config.network(),
+                config.tls(),
+                config.raft(),
+                config.memory(),
+                config.extents(),
+                config.scrub());
+    }
+
     private static void enableVersioning(FormerRelease cluster) {
         VolumeRef volume = TestControlPlane.reference(
                 TestControlPlane.findVolume(cluster.client(), "v").orElseThrow());
@@ -237,7 +274,7 @@ class FormatUpgradeTest {
     }
 
     private static void awaitNewestFormat(FormerRelease cluster, int nodes) {
-        await().atMost(Duration.ofSeconds(30))
+        await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(formats(cluster)).hasSize(nodes).containsOnly(StoreFormat.NEWEST));
     }
 

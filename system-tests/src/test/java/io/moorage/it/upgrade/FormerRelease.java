@@ -69,11 +69,11 @@ public final class FormerRelease implements AutoCloseable {
 
     /** Starts nodes whose storage directories are below {@code directory}. @param settings environment variables of all nodes */
     FormerRelease(Path directory, int count, Map<String, String> settings) throws Exception {
-        this(directory, count, settings, FIRST_PORT, -1);
+        this(directory, count, settings, FIRST_PORT);
     }
 
-    /** @param absent the node that is not started; -1 for none */
-    public FormerRelease(Path directory, int count, Map<String, String> settings, int firstPort, int absent)
+    /** @param absent the nodes that are not started */
+    public FormerRelease(Path directory, int count, Map<String, String> settings, int firstPort, Integer... absent)
             throws Exception {
         List<String> addresses = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -89,7 +89,7 @@ public final class FormerRelease implements AutoCloseable {
             environment.put("MOORAGE_NETWORK_HEALTH_PORT", "" + FreePorts.one());
             environment.put("MOORAGE_STORAGE_RESERVE_BYTES", "16MiB");
             environments.add(environment);
-            if (i != absent) {
+            if (!List.of(absent).contains(i)) {
                 start(i, config(i));
             }
             addresses.add("127.0.0.1:" + servicePort);

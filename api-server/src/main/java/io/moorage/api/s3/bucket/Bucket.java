@@ -160,10 +160,6 @@ public final class Bucket {
         return new SystemRecords<>(volumes, prefix, type);
     }
 
-    public int storeFormat() {
-        return store().versions().storeFormat();
-    }
-
     public BucketDefault defaultEncryption() {
         return new BucketDefault(s3(spec()).encryption(), volume.isEncrypted());
     }

@@ -10,7 +10,6 @@ import io.moorage.api.s3.http.XmlReader.Fields;
 import io.moorage.crds.BucketTypes.DefaultRetention;
 import io.moorage.crds.BucketTypes.LockMode;
 import io.moorage.crds.BucketTypes.ObjectLocking;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.ObjectLock;
 import java.io.IOException;
 import java.io.InputStream;
@@ -101,7 +100,7 @@ public final class ObjectLockConfiguration {
 
     /**
      * The lock of a new version: what the x-amz-object-lock-* headers ask for. The group adds the bucket's default retention,
-     * because it guards its clock. Only a group before store format 15 gets that default from here.
+     * because it guards its clock.
      *
      * @throws S3Exception InvalidArgument if the headers are malformed; InvalidRequest if the bucket has no Object Lock
      */
@@ -117,9 +116,7 @@ public final class ObjectLockConfiguration {
             return ObjectLock.getDefaultInstance();
         }
         ObjectLock.Builder lock = ObjectLock.newBuilder().setLegalHold(legalHold.orElse(false));
-        retention
-                .or(() -> defaultRetention(bucket, now).filter(any -> bucket.storeFormat() < StoreFormat.RULES))
-                .ifPresent(it -> lock.setMode(it.mode().toProto())
+        retention.ifPresent(it -> lock.setMode(it.mode().toProto())
                         .setRetainUntilMs(it.until().toEpochMilli()));
         return lock.build();
     }

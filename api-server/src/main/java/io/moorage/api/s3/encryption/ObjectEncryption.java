@@ -9,7 +9,6 @@ import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.BucketTypes.DefaultEncryption;
 import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
 import io.moorage.protocol.Hashes;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
 import java.io.InputStream;
@@ -18,7 +17,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -146,12 +144,11 @@ public final class ObjectEncryption {
     /**
      * Chooses the encryption of a new object.
      *
-     * @param storeFormat of the bucket's group
      * @return empty: the object needs no encryption of its own
      * @throws S3Exception if the headers are malformed, contradict each other, or ask for an unsupported key or
      *     algorithm
      */
-    public Optional<Encryptor> forObject(Headers headers, BucketDefault bucket, IntSupplier storeFormat) {
+    public Optional<Encryptor> forObject(Headers headers, BucketDefault bucket) {
         Optional<CustomerKey> customer = CustomerKey.ofObject(headers);
         Optional<String> algorithm = algorithm(headers);
         if (customer.isPresent()) {
@@ -162,7 +159,7 @@ public final class ObjectEncryption {
                         SSE,
                         algorithm.get());
             }
-            return Optional.of(encryptor(Kind.CUSTOMER, "", customer.get().bytes(), customer));
+            return Optional.of(sealing(customer.get()));
         }
         Optional<String> usual = Optional.ofNullable(bucket.setting()).map(setting -> name(setting.algorithm()));
         Optional<String> keyId = headers.first(KEY_ID);
@@ -174,11 +171,8 @@ public final class ObjectEncryption {
         }
         Kind kind = algorithm.or(() -> usual).orElseThrow().equals(KMS) ? Kind.KMS : Kind.CLUSTER;
         String name = keyName(keyId);
-        if (storeFormat.getAsInt() >= StoreFormat.CLUSTER_KEYS) {
-            EncryptionInfo info = new EncryptionInfo(kind, name, new byte[0], List.of());
-            return Optional.of(new Encryptor(info, null, responseHeaders(info, Optional.empty())));
-        }
-        return Optional.of(encryptor(kind, name, clusterKeys.get().find(name).orElseThrow(), Optional.empty()));
+        EncryptionInfo info = new EncryptionInfo(kind, name, new byte[0], List.of());
+        return Optional.of(new Encryptor(info, null, responseHeaders(info, Optional.empty())));
     }
 
     /**
@@ -188,17 +182,17 @@ public final class ObjectEncryption {
      * @return empty: the volume encrypts the object
      * @throws S3Exception if the cluster lacks the key
      */
-    public Optional<Encryptor> atLeast(Optional<String> kmsKeyId, BucketDefault bucket, IntSupplier storeFormat) {
+    public Optional<Encryptor> atLeast(Optional<String> kmsKeyId, BucketDefault bucket) {
         Map<String, String> request = bucket.setting() != null
                 ? Map.of()
                 : kmsKeyId.map(id -> Map.of(SSE, KMS, KEY_ID, id)).orElse(Map.of(SSE, AES256));
-        return forObject(Headers.of().with(request), bucket, storeFormat);
+        return forObject(Headers.of().with(request), bucket);
     }
 
-    private static Encryptor encryptor(Kind kind, String keyId, byte[] wrappingKey, Optional<CustomerKey> customer) {
+    private static Encryptor sealing(CustomerKey customer) {
         ObjectKey key = ObjectKey.random();
-        EncryptionInfo info = new EncryptionInfo(kind, keyId, key.wrap(wrappingKey), List.of());
-        return new Encryptor(info, key, responseHeaders(info, customer));
+        EncryptionInfo info = new EncryptionInfo(Kind.CUSTOMER, "", key.wrap(customer.bytes()), List.of());
+        return new Encryptor(info, key, responseHeaders(info, Optional.of(customer)));
     }
 
     /** Refuses the headers that choose an encryption in a request that reads. @throws S3Exception InvalidArgument */

@@ -128,7 +128,8 @@ public final class UploadParts {
         StoredObject original = source.find(exchange);
         Optional<CustomerKey> sourceKey = CustomerKey.ofCopySource(exchange.headers());
         Optional<EncryptionInfo> encrypted = encryption.check(original.entry(), sourceKey);
-        Optional<Encryptor> encryptor = ofUpload.or(() -> inherited(encrypted, source, bucket));
+        // If the upload has no encryption, the part takes that of its source, and UploadCompletion passes it on.
+        Optional<Encryptor> encryptor = ofUpload.or(() -> source.inheritedEncryption(encryption, encrypted, bucket));
         boolean plain = encrypted.isEmpty() && encryptor.isEmpty();
         ByteRange range = exchange.header("x-amz-copy-source-range")
                 .map(header -> copyRange(header, original.size()))
@@ -148,18 +149,6 @@ public final class UploadParts {
         exchange.respond(
                 200,
                 ObjectCopies.document("CopyPartResult", stored, stored.facts().flatMap(ContentFacts::checksum), false));
-    }
-
-    /** Returns the encryption that a part takes from its source, if its upload has none. {@link UploadCompletion} passes it on to the object. */
-    private Optional<Encryptor> inherited(Optional<EncryptionInfo> encrypted, CopySource source, Bucket to) {
-        Optional<Encryptor> encryptor = source.inheritedEncryption(encryption, encrypted, to);
-        // The parts of a sealed object need one key, which only the upload can have.
-        if (encryptor.filter(chosen -> chosen.info().isSealed()).isPresent()) {
-            throw new S3Exception(
-                    S3ErrorCode.INVALID_REQUEST,
-                    "The source is encrypted, and the upload is not; create the upload with x-amz-server-side-encryption.");
-        }
-        return encryptor;
     }
 
     /** Parses x-amz-copy-source-range, which must lie within the source object. @throws S3Exception InvalidArgument, InvalidRange */

@@ -137,18 +137,13 @@ public final class CarriedFields implements ObjectFields {
         Bucket bucket = buckets.find(volume)
                 .orElseThrow(
                         () -> new Problem(404, "volume-not-found", refusal + "there is no volume '" + volume + "'"));
-        Optional<Encryptor> chosen;
         try {
             bucket.checkMayInheritEncryption();
-            chosen = encryption.atLeast(
-                    Optional.ofNullable(asked.kmsKeyId()), bucket.defaultEncryption(), bucket::storeFormat);
+            return encryption.atLeast(
+                    Optional.ofNullable(asked.kmsKeyId()), bucket.defaultEncryption());
         } catch (S3Exception e) {
             throw Problem.invalid(refusal + e.getMessage());
         }
-        if (chosen.filter(encryptor -> encryptor.info().isSealed()).isPresent()) {
-            throw Problem.invalid(refusal + "finish the upgrade of the storage nodes, or write the file over S3");
-        }
-        return chosen;
     }
 
     @Override

@@ -180,6 +180,6 @@ public record CopySource(Bucket bucket, String key, Optional<String> version) {
             target.checkMayInheritEncryption();
         }
         return encryption.atLeast(
-                encrypted.flatMap(EncryptionInfo::kmsKeyId), target.defaultEncryption(), target::storeFormat);
+                encrypted.flatMap(EncryptionInfo::kmsKeyId), target.defaultEncryption());
     }
 }

@@ -69,7 +69,7 @@ public final class ObjectCopies {
         Optional<EncryptionInfo> encrypted =
                 encryption.check(original.entry(), CustomerKey.ofCopySource(exchange.headers()));
         Optional<Encryptor> encryptor = encryption
-                .forObject(exchange.headers(), bucket.defaultEncryption(), bucket::storeFormat)
+                .forObject(exchange.headers(), bucket.defaultEncryption())
                 .or(() -> source.inheritedEncryption(encryption, encrypted, bucket));
         boolean replaceMetadata = isReplace(exchange, "x-amz-metadata-directive");
         boolean replaceTags = isReplace(exchange, "x-amz-tagging-directive");

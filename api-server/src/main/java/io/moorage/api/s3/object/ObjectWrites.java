@@ -15,7 +15,6 @@ import io.moorage.api.s3.http.S3Exception;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
 import io.moorage.protocol.EntryEncryption;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
@@ -52,7 +51,7 @@ public final class ObjectWrites {
         Optional<EditedObject> edited = EditedObject.of(exchange, bucket, Optional.empty());
         NewObject object = edited.map(EditedObject::withNewContent).orElseGet(() -> asked.with(acl.attributes(bucket)));
         Optional<Encryptor> encryptor =
-                encryption.forObject(exchange.headers(), bucket.defaultEncryption(), bucket::storeFormat);
+                encryption.forObject(exchange.headers(), bucket.defaultEncryption());
         ObjectLock usualLock = ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket);
         ObjectLock lock = edited.map(present -> present.lock(usualLock, bucket)).orElse(usualLock);
         UploadBody body = exchange.body(edited.flatMap(EditedObject::checksumAlgorithm));
@@ -165,14 +164,14 @@ public final class ObjectWrites {
 
     /**
      * Returns the precondition of an append. Appended bytes get the encryption of the object; so if the request asks for encryption, the
-     * object must have it already. So it is for a default, until the group applies that itself.
+     * object must have it already. The group itself checks a default.
      */
     private static Precondition withEncryption(
             S3Exchange exchange, Bucket bucket, WriteConditions conditions, Optional<Encryptor> encryptor) {
         Precondition precondition = conditions.precondition(bucket, exchange.key());
         boolean isAskedFor = exchange.headers().has("x-amz-server-side-encryption")
                 || CustomerKey.ofObject(exchange.headers()).isPresent();
-        if (encryptor.isEmpty() || (!isAskedFor && bucket.storeFormat() >= StoreFormat.RULES)) {
+        if (encryptor.isEmpty() || !isAskedFor) {
             return precondition;
         }
         EncryptionInfo wanted = encryptor.get().info();

@@ -13,21 +13,19 @@ import io.moorage.client.form.ClusterKeys;
 import io.moorage.crds.BucketTypes.DefaultEncryption;
 import io.moorage.crds.BucketTypes.EncryptionAlgorithm;
 import io.moorage.protocol.AesGcm;
-import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Entry;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ObjectEncryptionTest {
     private static final String OWN = CustomerKey.OBJECT_PREFIX;
-    private static final IntSupplier SEALING_FORMAT = () -> StoreFormat.CLUSTER_KEYS - 1;
     private static final byte[] KEY = new byte[32];
     private static final BucketDefault NONE = new BucketDefault(null, false);
     private static final BucketDefault AES256 =
@@ -52,13 +50,12 @@ class ObjectEncryptionTest {
     void encryptedVolumeNeedsNoOtherKeyUnlessARequestNamesOne() {
         BucketDefault volume = new BucketDefault(null, true);
         String header = "x-amz-server-side-encryption";
-        assertThat(without.forObject(Headers.of(header, "AES256"), volume, SEALING_FORMAT))
+        assertThat(without.forObject(Headers.of(header, "AES256"), volume))
                 .isEmpty();
         assertThat(volume.responseHeaders(Headers.of())).containsEntry(header, "AES256");
         assertThat(with.forObject(
                                 Headers.of(header, "aws:kms", header + "-aws-kms-key-id", "alias/a"),
-                                volume,
-                                SEALING_FORMAT)
+                                volume)
                         .orElseThrow()
                         .info()
                         .keyId())
@@ -69,11 +66,11 @@ class ObjectEncryptionTest {
     void encryptionFailsWithoutAKey() {
         assertThat(refusal(without, Headers.of("x-amz-server-side-encryption", "AES256")))
                 .isEqualTo(S3ErrorCode.NOT_IMPLEMENTED);
-        assertThatThrownBy(() -> without.forObject(Headers.of(), AES256, SEALING_FORMAT))
+        assertThatThrownBy(() -> without.forObject(Headers.of(), AES256))
                 .hasMessageContaining("s3.encryption-keys-file");
         assertThat(refusal(with, Headers.of("x-amz-server-side-encryption-aws-kms-key-id", "k")))
                 .isEqualTo(S3ErrorCode.INVALID_ARGUMENT);
-        assertThat(without.forObject(Headers.of(), NONE, SEALING_FORMAT)).isEmpty();
+        assertThat(without.forObject(Headers.of(), NONE)).isEmpty();
     }
 
     @Test
@@ -104,7 +101,7 @@ class ObjectEncryptionTest {
                                 "x-amz-server-side-encryption",
                                 "AES256")))
                 .isEqualTo(S3ErrorCode.INVALID_ARGUMENT);
-        assertThat(with.forObject(customer(key, md5), AES256, SEALING_FORMAT)
+        assertThat(with.forObject(customer(key, md5), AES256)
                         .orElseThrow()
                         .responseHeaders())
                 .containsEntry(OWN + "key-MD5", md5)
@@ -115,7 +112,7 @@ class ObjectEncryptionTest {
     void errorsNeverContainTheKey() throws Exception {
         String secret = base64(new byte[] {1, 2, 3, 4, 5, 6, 7, 8, 9});
         S3Exception refused = catchThrowableOfType(
-                S3Exception.class, () -> with.forObject(customer(secret, md5(KEY)), NONE, SEALING_FORMAT));
+                S3Exception.class, () -> with.forObject(customer(secret, md5(KEY)), NONE));
         assertThat(refused.getMessage() + refused.elements()).doesNotContain(secret);
         assertThat(CustomerKey.ofObject(customer(base64(KEY), md5(KEY))).toString())
                 .doesNotContain(base64(KEY));
@@ -130,7 +127,7 @@ class ObjectEncryptionTest {
         Headers headers = customer(base64(KEY), md5(KEY));
         Optional<CustomerKey> right = CustomerKey.ofObject(headers);
         byte[] other = AesGcm.randomBytes(32);
-        Entry entry = entry(with.forObject(headers, NONE, SEALING_FORMAT).orElseThrow());
+        Entry entry = entry(with.forObject(headers, NONE).orElseThrow());
         assertThat(with.check(entry, right)).isPresent();
         assertThat(refusalOfRead(entry, Optional.empty())).isEqualTo(S3ErrorCode.INVALID_REQUEST);
         assertThat(refusalOfRead(entry, CustomerKey.ofObject(customer(base64(other), md5(other)))))
@@ -142,18 +139,19 @@ class ObjectEncryptionTest {
 
     @Test
     void objectsOfOldClusterKeysCanBeRead() {
-        ObjectEncryption before = new ObjectEncryption(keys("a " + base64(KEY)));
-        Entry entry =
-                entry(before.forObject(Headers.of(), AES256, SEALING_FORMAT).orElseThrow());
+        // Groups before store format 8 had the API server seal such objects.
+        ObjectKey key = ObjectKey.random();
+        EncryptionInfo sealed = new EncryptionInfo(EncryptionInfo.Kind.CLUSTER, "a", key.wrap(KEY), List.of());
+        Entry entry = entry(new Encryptor(sealed, key, Map.of()));
         assertThat(with.check(entry, Optional.empty()).orElseThrow().keyId()).isEqualTo("a");
-        assertThat(with.forObject(Headers.of(), AES256, SEALING_FORMAT)
+        assertThat(with.forObject(Headers.of(), AES256)
                         .orElseThrow()
                         .info()
                         .keyId())
                 .isEqualTo("b");
         assertThatThrownBy(() -> without.check(entry, Optional.empty())).hasMessageContaining("'a'");
         // A copy is encrypted with the new key.
-        Optional<Encryptor> wanted = with.forObject(Headers.of(), AES256, SEALING_FORMAT);
+        Optional<Encryptor> wanted = with.forObject(Headers.of(), AES256);
         assertThat(with.canShareBytes(with.check(entry, Optional.empty()), Headers.of(), wanted))
                 .isFalse();
     }
@@ -181,7 +179,7 @@ class ObjectEncryptionTest {
     }
 
     private static S3ErrorCode refusal(ObjectEncryption encryption, Headers headers) {
-        return catchThrowableOfType(S3Exception.class, () -> encryption.forObject(headers, NONE, SEALING_FORMAT))
+        return catchThrowableOfType(S3Exception.class, () -> encryption.forObject(headers, NONE))
                 .code();
     }
 

@@ -13,8 +13,6 @@ import io.moorage.operator.cluster.groups.GroupPlan.DesiredGroup;
 import io.moorage.operator.common.ReplicaLimit;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.format.LogEnd;
-import io.moorage.protocol.format.StoreFormat;
-import io.moorage.protocol.stripe.ErasureCode;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.NodeInfo;
 import io.moorage.protocol.v1.ReplicaInfo;
@@ -112,12 +110,6 @@ final class GroupCreation {
         if (snapshot.nodes().size() < DesiredNodes.of(cluster)) {
             return Optional.of("groups are created when all " + DesiredNodes.of(cluster) + " storage nodes exist; "
                     + snapshot.nodes().size() + " exist now");
-        }
-        if (ErasureCode.of(desired.id()).isPresent()
-                && snapshot.ledGroups().stream()
-                        .anyMatch(group -> group.description().getStoreFormat() < StoreFormat.REDUNDANCY)) {
-            return Optional.of(
-                    "erasure coding begins when all storage nodes run this release, without storage.max-format");
         }
         int candidates = candidates().size();
         return candidates < desired.replicas()

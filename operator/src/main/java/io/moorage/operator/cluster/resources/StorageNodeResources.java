@@ -1,5 +1,6 @@
 package io.moorage.operator.cluster.resources;
 
+import com.google.common.primitives.Ints;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.ConfigMapBuilder;
 import io.fabric8.kubernetes.api.model.IntOrString;
@@ -18,7 +19,10 @@ import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.cluster.resources.ClusterResources.Evictions;
+import io.moorage.operator.cluster.resources.UnappliableException;
 import io.moorage.operator.common.Names;
+import io.moorage.protocol.errors.Reason;
+import io.moorage.protocol.format.StoreFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -41,7 +45,7 @@ final class StorageNodeResources {
 
     private StorageNodeResources() {}
 
-    /** @throws UnappliableException spec.config cannot be written as a file */
+    /** @throws UnappliableException spec.config cannot be written as a file, or has a store format that would not serve */
     static ConfigMap configMap(StorageCluster cluster) {
         return new ConfigMapBuilder()
                 .withMetadata(ClusterResources.metadata(cluster, Names.STORAGE_NODE, Names.nodesService(cluster)))
@@ -51,6 +55,15 @@ final class StorageNodeResources {
 
     static String configFile(StorageCluster cluster) {
         Map<String, String> keys = new TreeMap<>(cluster.getSpec().config());
+        Integer maxFormat = Ints.tryParse(keys.getOrDefault("storage.max-format", "").strip());
+        if (maxFormat != null && maxFormat < StoreFormat.LAST_RELEASED) {
+            // The nodes would refuse to start.
+            throw new UnappliableException(
+                    Reason.INVALID_CONFIG,
+                    "spec.config: storage.max-format is " + maxFormat + ", but groups serve only from store format "
+                            + StoreFormat.LAST_RELEASED + " on; remove the key, or set it to "
+                            + StoreFormat.LAST_RELEASED);
+        }
         keys.put("storage.directory", DATA_DIRECTORY);
         keys.put("network.service-port", String.valueOf(Names.SERVICE_PORT));
         keys.put("network.raft-port", String.valueOf(Names.RAFT_PORT));

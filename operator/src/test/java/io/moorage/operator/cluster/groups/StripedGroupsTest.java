@@ -3,7 +3,6 @@ package io.moorage.operator.cluster.groups;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
-import io.moorage.admin.membership.MembershipPolicy;
 import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.GroupStatusBuilder;
@@ -16,9 +15,7 @@ import io.moorage.crds.VolumeStatusBuilder;
 import io.moorage.operator.cluster.SnapshotBuilder;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.stripe.ErasureCode;
-import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -109,22 +106,5 @@ class StripedGroupsTest {
         assertThat(unwanted.replicas(
                         EXISTING, withData.group(EXISTING).orElseThrow().description()))
                 .isEqualTo(6);
-    }
-
-    @Test
-    void noneIsCreatedWhileAGroupHasAnEarlierStoreFormat() {
-        StorageCluster cluster = SnapshotBuilder.cluster(6);
-        GroupPlan plan = GroupPlan.of(cluster, List.of(volume("4+2", 1)));
-        MembershipPolicy policy = new MembershipPolicy(group -> 3, Duration.ofMinutes(10), Set.of(), Set.of());
-        GroupCreation.CreationPlan creation = new GroupCreation(
-                        cluster,
-                        plan,
-                        SnapshotBuilder.nodes(6).group(1, 0, 1, 2).build(),
-                        policy)
-                .plan();
-        assertThat(creation.groups())
-                .isNotEmpty()
-                .allMatch(group -> ErasureCode.of(group.id()).isEmpty());
-        assertThat(creation.waiting()).get().asString().contains("when all storage nodes run this release");
     }
 }

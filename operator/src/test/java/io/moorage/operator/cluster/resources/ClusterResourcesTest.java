@@ -174,6 +174,18 @@ class ClusterResourcesTest {
                 .hasMessageContaining("raft.election-timeout");
     }
 
+    @Test
+    void rejectsOnlyAMaxFormatBelowTheLastRelease() {
+        StorageCluster cluster = Examples.minimal();
+        StorageClusterSpecBuilder spec = StorageClusterSpecBuilder.builder(cluster.getSpec());
+        cluster.setSpec(spec.config(Map.of("storage.max-format", "19")).build());
+        ClusterResources.of(cluster, Examples.LEAST);
+        cluster.setSpec(spec.config(Map.of("storage.max-format", "18")).build());
+        assertThatThrownBy(() -> ClusterResources.of(cluster, Examples.LEAST))
+                .isInstanceOf(UnappliableException.class)
+                .hasMessageContainingAll("spec.config: storage.max-format is 18", "remove the key");
+    }
+
     private static List<PolicyRule> secretRules(Role role) {
         return role.getRules().stream()
                 .filter(rule -> rule.getResources().contains("secrets"))

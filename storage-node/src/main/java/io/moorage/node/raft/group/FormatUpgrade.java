@@ -5,7 +5,6 @@ import io.moorage.node.rpc.CallException;
 import io.moorage.node.rpc.PeerClient;
 import io.moorage.node.store.GroupStore;
 import io.moorage.protocol.errors.Reasons;
-import io.moorage.protocol.format.CommandTraits;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CurrentTermResponse;
@@ -17,19 +16,23 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.server.DivisionInfo;
 import org.jspecify.annotations.NullMarked;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises the store formats of the groups that this node leads, see {@link GroupStore} and {@code docs/development/design/upgrades.md}. A
- * group stays at the old format, and commands that need the new one are refused, while one of its members may lack the new one. Under an
- * operator it also stays there until the operator {@linkplain #allow allows} the new one: a group does not know the other nodes of the
- * cluster.
+ * Raises the store formats of the groups that this node leads, see {@link GroupStore} and {@code docs/development/design/upgrades.md}.
  *
- * <p>Every store begins at the first format, because released logs do. A new group is raised before it gets its first volume or extent.
+ * <p>A group serves clients only when it has {@link StoreFormat#LAST_RELEASED}, so it goes there as soon as a majority of its members
+ * support that format and no member answers that it does not. A silent member may be gone for good. If it returns with an older build,
+ * its replica stops at the entry that raises the format, and continues after the upgrade of its node. The build of format 2
+ * would not stop, but it has no TLS and so cannot reach the other members.
+ *
+ * <p>A newer format closes the way back to the last release, so it needs the answer of every member. Under an operator it also waits until
+ * the operator {@linkplain #allow allows} it, because a group does not know the other nodes of the cluster.
+ *
+ * <p>Every store begins at the first format, because released logs do. A new group is raised before it answers its first call.
  * Thread-safe.
  */
 @NullMarked
@@ -40,9 +43,6 @@ public final class FormatUpgrade {
     private final PeerClient peers;
     private final int supported;
     private final boolean awaitsOperator;
-
-    /** Which member keeps a group from the newest format, by group. */
-    private final Map<UUID, String> obstacles = new ConcurrentHashMap<>();
 
     /** 0 until the operator has called. Not stored: the groups keep their formats, and the operator repeats its call. */
     private volatile int allowed;
@@ -79,7 +79,7 @@ public final class FormatUpgrade {
     }
 
     private int limit() {
-        return awaitsOperator ? Math.min(supported, allowed) : supported;
+        return awaitsOperator ? Math.min(supported, Math.max(allowed, StoreFormat.LAST_RELEASED)) : supported;
     }
 
     /**
@@ -95,15 +95,13 @@ public final class FormatUpgrade {
         });
     }
 
-    /** Whether a command may be the first use of a new group, and must therefore follow {@link #raiseNow}. */
-    public boolean mustRaiseBefore(UUID group, Command command) {
-        return groups.replica(group).store().format() == StoreFormat.FIRST
-                && limit() > StoreFormat.FIRST
-                && (command.hasCreateVolume() || CommandTraits.of(command).requiredFormat() > StoreFormat.FIRST);
+    /** Whether this node's replica of a group has a format in which it serves clients. */
+    public boolean isServing(UUID group) {
+        return groups.replica(group).store().format() >= StoreFormat.LAST_RELEASED;
     }
 
     /**
-     * Like {@link #run}, but completes when the group has the newest format that it may use now. Fails with UNAVAILABLE.
+     * Like {@link #run}, but completes when the group {@linkplain #isServing serves}. Fails with UNAVAILABLE if it cannot be raised now.
      *
      * @throws CallException NOT_LEADER, GROUP_NOT_FOUND
      */
@@ -112,9 +110,15 @@ public final class FormatUpgrade {
         if (!info.isLeader()) {
             throw CallException.notLeader(Objects.toString(info.getLeaderId(), ""), true);
         }
-        return raise(group).exceptionally(failure -> {
+        return raise(group).handle((raised, failure) -> {
+            if (isServing(group)) {
+                return null;
+            }
+            String obstacle = failure == null ? "most of its members do not answer" : Reasons.of(failure);
             throw CallException.refused(
-                    ErrorCode.ERROR_CODE_UNAVAILABLE, "the group has no store format yet: " + Reasons.of(failure));
+                    ErrorCode.ERROR_CODE_UNAVAILABLE,
+                    "the group is being upgraded, and serves when it has store format " + StoreFormat.LAST_RELEASED
+                            + ": " + obstacle + "; finish the upgrade of all storage nodes, and try again");
         });
     }
 
@@ -122,26 +126,27 @@ public final class FormatUpgrade {
         int present = groups.replica(group).store().format();
         int limit = limit();
         if (present >= limit) {
-            obstacles.remove(group);
             return CompletableFuture.completedFuture(null);
         }
         // A member of a new group is silent until its replica is created. The operator has seen which format it
         // supports.
-        int ofSilentMember = awaitsOperator && present == StoreFormat.FIRST ? limit : StoreFormat.FIRST;
+        int ofSilentMember = awaitsOperator && present == StoreFormat.FIRST ? limit : StoreFormat.LAST_RELEASED;
         return new LedGroup(groups, peers, group).askOthers().thenCompose(answers -> {
             int common = limit;
             for (Map.Entry<String, Optional<CurrentTermResponse>> member : answers.entrySet()) {
-                Optional<CurrentTermResponse> answer = member.getValue();
-                int format = answer.map(CurrentTermResponse::getSupportedFormat).orElse(ofSilentMember);
-                if (format < common) {
-                    common = format;
-                    obstacles.put(
-                            group,
-                            "its member " + member.getKey()
-                                    + (answer.isPresent() ? " runs an older version" : " does not answer"));
+                int format = member.getValue()
+                        .map(CurrentTermResponse::getSupportedFormat)
+                        .orElse(ofSilentMember);
+                common = Math.min(common, format);
+                if (format < StoreFormat.LAST_RELEASED) {
+                    return CompletableFuture.failedFuture(
+                            new IllegalStateException("its member " + member.getKey() + " runs an older version"));
                 }
             }
-            return common > present ? propose(group, common) : CompletableFuture.completedFuture(null);
+            // If the silent members run an older build, those that answer must remain a majority.
+            long silent = answers.values().stream().filter(Optional::isEmpty).count();
+            boolean isSafe = 2 * silent <= answers.size();
+            return isSafe && common > present ? propose(group, common) : CompletableFuture.completedFuture(null);
         });
     }
 
@@ -151,34 +156,5 @@ public final class FormatUpgrade {
                 .build();
         return groups.propose(group, raise)
                 .thenRun(() -> LOG.info("group {}: store format {} is used from now on", group, format));
-    }
-
-    /**
-     * Checks, on the leader, that a command does not need a newer format than its group has.
-     *
-     * @throws CallException UNAVAILABLE, or INVALID_ARGUMENT for the newer calls of mounts; GROUP_NOT_FOUND
-     */
-    public void check(UUID group, Command command) {
-        int required = CommandTraits.of(command).requiredFormat();
-        if (required > groups.replica(group).store().format()
-                && groups.division(group).getInfo().isLeader()) {
-            // A mount would wait without limit, although programs can do without these calls.
-            ErrorCode code = command.hasMount() && required == StoreFormat.LINKS
-                    ? ErrorCode.ERROR_CODE_INVALID_ARGUMENT
-                    : ErrorCode.ERROR_CODE_UNAVAILABLE;
-            throw CallException.refused(code, "the group is being upgraded: " + obstacle(group, required));
-        }
-    }
-
-    private String obstacle(UUID group, int required) {
-        if (supported < required) {
-            return "storage.max-format of its leader is " + supported + "; remove that setting from all storage nodes";
-        }
-        if (limit() < required) {
-            return "the operator allows store format " + required
-                    + " when all storage nodes support it; see the condition Progressing of the StorageCluster";
-        }
-        return obstacles.getOrDefault(group, "its members have not all said yet which version they run")
-                + "; try again when all run this one";
     }
 }
