@@ -54,10 +54,12 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <javac.lint>all,-processing,-serial,-try</javac.lint>
     <test.jvm.options></test.jvm.options>
-    <!-- The quick compiler's default code cache of 48 MB is too small for a fork that runs many classes. -->
-    <test.jvm>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm>
-    <!-- Tests of clusters wait for half of their time, so two cores have room for three. -->
-    <test.forks>3</test.forks>
+    <!-- Loading and compiling classes is much of a test's work. These options spare it early collections, page faults and the
+         verification of classes, which the processes of each *IT still do. Only Linux has huge pages.
+         The quick compiler's default code cache of 48 MB is too small for a fork that runs many classes. -->
+    <test.jvm>-Xms512m -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -XX:MetaspaceSize=256m -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm>
+    <!-- Two modules are tested at a time, and each further JVM loads and compiles the same classes again. -->
+    <test.forks>2</test.forks>
     <!-- Each *IT starts a local cluster of several processes, and waits for it for about half of its time. -->
     <test.clusterForks>2</test.clusterForks>
     <!-- Each test class logs to a file in target/surefire-reports. FailureLogs, in test.shared, names that file if a test fails. -->

@@ -66,7 +66,7 @@ public class ApiServerFixture implements AutoCloseable {
                             .build())
                     .create();
         }
-        operator = new FakeOperator(kubernetes.client(), nodes, home);
+        operator = new FakeOperator(kubernetes, nodes, home);
         KubernetesConnection connection = connection(kubernetes);
         client = new MoorageClient(KubernetesControlPlane.seeds(connection), 8);
         plane = new KubernetesControlPlane(connection, client);

@@ -22,6 +22,7 @@ import io.moorage.protocol.v1.CreateVolume;
 import io.moorage.protocol.v1.UpdateVolume;
 import io.moorage.protocol.v1.VersioningState;
 import io.moorage.protocol.v1.VolumeSpec;
+import io.moorage.testkit.MockKubernetes;
 import io.moorage.testkit.TestControlPlane;
 import java.util.List;
 import java.util.Objects;
@@ -34,14 +35,20 @@ import java.util.concurrent.TimeUnit;
  * Does with Volume resources what an API server can see of the operator: creates and updates the volumes. Can be paused.
  */
 public final class FakeOperator implements AutoCloseable {
+    private final MockKubernetes mock;
     private final KubernetesClient kubernetes;
     private final MoorageClient client;
     private final GroupId group;
     private boolean paused;
+
+    /** The revision at the start of the last complete round. A shared cluster has too many volumes to list them in each round. */
+    private long reconciled = -1;
+
     private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
 
-    FakeOperator(KubernetesClient kubernetes, MoorageClient client, GroupId group) {
-        this.kubernetes = kubernetes;
+    FakeOperator(MockKubernetes mock, MoorageClient client, GroupId group) {
+        this.mock = mock;
+        this.kubernetes = mock.client();
         this.client = client;
         this.group = group;
         executor.scheduleWithFixedDelay(this::round, 0, 50, TimeUnit.MILLISECONDS);
@@ -53,7 +60,8 @@ public final class FakeOperator implements AutoCloseable {
     }
 
     private synchronized void round() {
-        if (paused) {
+        long revision = mock.revision();
+        if (paused || revision == reconciled) {
             return;
         }
         try {
@@ -63,6 +71,7 @@ public final class FakeOperator implements AutoCloseable {
                     reconcile(volume);
                 }
             }
+            reconciled = revision;
         } catch (KubernetesClientException | MoorageException e) {
             // Tests stop Kubernetes and change resources at the same time: the next round tries again.
         }

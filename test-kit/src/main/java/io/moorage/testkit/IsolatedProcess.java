@@ -35,15 +35,12 @@ public final class IsolatedProcess {
         Path hosts =
                 Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost store.test bucket.store.test\n");
         Path log = directory.resolve("log");
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
+        List<String> command = TestJvm.command(
                 "-Djdk.net.hosts.file=" + hosts,
                 "-Duser.home=" + directory,
                 "-cp",
                 System.getProperty("java.class.path") + File.pathSeparator + directory,
-                main.getName()));
+                main.getName());
         command.addAll(List.of(arguments));
         ProcessBuilder builder =
                 new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile());

@@ -33,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 
@@ -97,6 +98,11 @@ public final class MockKubernetes implements AutoCloseable {
         return dispatcher.writes();
     }
 
+    /** Returns a number that grows after each request that may have changed an object. */
+    public long revision() {
+        return dispatcher.revision.get();
+    }
+
     /** Returns method, path and body of the last 40 writes, for failure messages. */
     public List<String> lastWrites() {
         return dispatcher.lastWrites();
@@ -118,6 +124,7 @@ public final class MockKubernetes implements AutoCloseable {
         private final Map<ServerRequest, Queue<ServerResponse>> scripted;
         private final MockDispatcher script;
         private final Deque<String> lastWrites = new ArrayDeque<>();
+        private final AtomicLong revision = new AtomicLong();
         private int writes;
 
         Dispatcher(Map<ServerRequest, Queue<ServerResponse>> scripted) {
@@ -151,7 +158,12 @@ public final class MockKubernetes implements AutoCloseable {
         @Override
         public MockResponse dispatch(RecordedRequest request) {
             Queue<ServerResponse> answers = scripted.get(new SimpleRequest(request.method(), request.getPath()));
-            return answers == null || answers.isEmpty() ? super.dispatch(request) : script.dispatch(request);
+            MockResponse response =
+                    answers == null || answers.isEmpty() ? super.dispatch(request) : script.dispatch(request);
+            if (request.method() != HttpMethod.GET) {
+                revision.incrementAndGet();
+            }
+            return response;
         }
 
         @Override

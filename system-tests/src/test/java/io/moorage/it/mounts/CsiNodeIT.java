@@ -32,6 +32,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
+import io.moorage.testkit.TestJvm;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
@@ -286,15 +287,11 @@ class CsiNodeIT {
     }
 
     private Process run(String part) throws IOException {
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        ProcessBuilder command = new ProcessBuilder(
-                        java,
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC",
+        ProcessBuilder command = new ProcessBuilder(TestJvm.command(
                         "-cp",
                         System.getProperty("java.class.path"),
                         CsiMain.class.getName(),
-                        part)
+                        part))
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(
                         Path.of("target", "csi-" + part + ".log").toFile()));

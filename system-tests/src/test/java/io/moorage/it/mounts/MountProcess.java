@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.moorage.cli.MoorageCommand;
 import io.moorage.mount.linux.KernelMounts;
 import io.moorage.testkit.NoSkippedTests;
+import io.moorage.testkit.TestJvm;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,17 +30,14 @@ public final class MountProcess implements AutoCloseable {
     public MountProcess(Path directory, Map<String, String> environment, String... arguments) throws IOException {
         this.directory = Files.createDirectories(directory).toRealPath();
         Files.createDirectories(path());
-        List<String> words = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
+        List<String> words = TestJvm.command(
                 "-Dlogback.configurationFile=moorage-cli-logback.xml",
                 "-cp",
                 System.getProperty("java.class.path"),
                 MoorageCommand.class.getName(),
                 "mount",
                 "--json",
-                "--state-directory=" + state()));
+                "--state-directory=" + state());
         words.addAll(List.of(arguments));
         words.add(path().toString());
         command = new ProcessBuilder(words)

@@ -1,6 +1,7 @@
 package io.moorage.it.nemesis.cluster;
 
 import io.moorage.testkit.DiskDamage;
+import io.moorage.testkit.TestJvm;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.RandomAccessFile;
@@ -15,7 +16,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Controls one {@link NodeProcess}, and damages its files while it is down. Not thread-safe. */
 public final class NodeHandle {
-    private static final Path JAVA = Path.of(System.getProperty("java.home"), "bin", "java");
     private static final long STOP_LIMIT_SECONDS = 20;
 
     private final int number;
@@ -33,15 +33,11 @@ public final class NodeHandle {
         this.syncedLengths = work.resolve("synced-" + number);
         this.log = work.resolve("node-" + number + ".log");
         Path hosts = Files.writeString(work.resolve("hosts-" + number), network.hosts(number));
-        this.command = List.of(
-                JAVA.toString(),
+        this.command = TestJvm.command(
                 "-Xmx256m",
                 "-XX:MaxDirectMemorySize=256m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                // Byte Buddy attaches to its own process. Older JDKs lack the last option and must ignore it.
+                // Byte Buddy attaches to its own process.
                 "-Djdk.attach.allowAttachSelf=true",
-                "-XX:+IgnoreUnrecognizedVMOptions",
                 "-XX:+EnableDynamicAgentLoading",
                 "-Djdk.net.hosts.file=" + hosts,
                 "-cp",
