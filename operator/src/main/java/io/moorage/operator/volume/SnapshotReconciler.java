@@ -155,7 +155,9 @@ public final class SnapshotReconciler implements Reconciler<Snapshot> {
             return control.rescheduleAfter(retryDelays.until(step.next(), snapshot));
         }
         if (needsRounds) {
-            return control.rescheduleAfter(retryDelays.until(NextRound.ROUTINE, snapshot));
+            // A ready snapshot only lacks its origin.
+            return control.rescheduleAfter(
+                    step.ready() ? Origin.RETRY_AFTER : retryDelays.until(NextRound.ROUTINE, snapshot));
         }
         // A snapshot that is ready needs no routine checks, only a timer for its expiration.
         retryDelays.forget(snapshot);
