@@ -196,7 +196,7 @@ public final class LocalSide implements SyncSide {
             plan.steps.forEach(download::print);
             return;
         }
-        download.write(plan.changesMuch(), writer -> plan.steps.forEach(writer::accept));
+        download.write(plan.changesMuch(), writer -> plan.steps.forEach(writer));
     }
 
     @Override
