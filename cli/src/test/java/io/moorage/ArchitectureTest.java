@@ -191,9 +191,9 @@ class ArchitectureTest {
         for (JavaClass origin : classes.that(resideInAPackage(store + ".."))) {
             assertThat(order).contains(origin.getPackageName());
             assertThat(origin.getDirectDependenciesFromSelf())
-                    .noneMatch(dependency -> order.indexOf(
-                                    dependency.getTargetClass().getPackageName())
-                            > order.indexOf(origin.getPackageName()));
+                    .noneMatch(dependency ->
+                            order.indexOf(dependency.getTargetClass().getPackageName())
+                                    > order.indexOf(origin.getPackageName()));
         }
     }
 

@@ -97,11 +97,7 @@ final class RestRoutes {
         routes.addAll(keys(volumes, watchers));
         routes.addAll(mounts(volumes, watchers, mountReports));
         routes.addAll(files(
-                volumes,
-                objects,
-                new ChecksApi(volumes, checks),
-                settings::isMountable,
-                new StandbyDenials(settings)));
+                volumes, objects, new ChecksApi(volumes, checks), settings::isMountable, new StandbyDenials(settings)));
         routes.addAll(administration(
                 survey,
                 server,

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.cli.terminal.Console;
 import io.moorage.cli.terminal.ExitCode;
-import io.moorage.testkit.ScriptedServer.Response;
 import io.moorage.testkit.ScriptedServer;
+import io.moorage.testkit.ScriptedServer.Response;
 import io.moorage.testkit.TestFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -2,8 +2,8 @@ package io.moorage.mount;
 
 import io.moorage.mount.control.ApiAccess;
 import io.moorage.mount.control.ControlMessage;
-import io.moorage.mount.control.MountException.Kind;
 import io.moorage.mount.control.MountException;
+import io.moorage.mount.control.MountException.Kind;
 import io.moorage.mount.control.MountFacts;
 import io.moorage.mount.control.MountSettings;
 import io.moorage.mount.control.MountStatus;

@@ -2,9 +2,9 @@ package io.moorage.sdk;
 
 import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.internal.RetryingClient;
+import io.moorage.sdk.model.CheckReport;
 import io.moorage.sdk.model.CheckReport.Contents;
 import io.moorage.sdk.model.CheckReport.Progress;
-import io.moorage.sdk.model.CheckReport;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

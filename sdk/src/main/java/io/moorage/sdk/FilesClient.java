@@ -149,8 +149,8 @@ public final class FilesClient {
     /** Appends to a file, and creates it if it is missing. Of the options it takes the condition and the content type. */
     public FileInfo append(String key, RequestBody content, WriteOptions options) {
         if (!Set.of("Content-Type", "If-Match").containsAll(options.headers().keySet())) {
-            throw ApiErrors.invalid("an append cannot set "
-                    + options.headers().keySet() + "; give only a condition and a content type");
+            throw ApiErrors.invalid("an append cannot set " + options.headers().keySet()
+                    + "; give only a condition and a content type");
         }
         return http.send(
                 options.applyTo(write("POST", key).query("op", "append")).body(content), FileInfo.class);
@@ -222,8 +222,7 @@ public final class FilesClient {
     public FileStream openIfMatch(String key, long offset, long length, String etag) {
         Matcher version = VERSION_OF_ETAG.matcher(etag);
         if (!version.matches()) {
-            throw ApiErrors.invalid(
-                    "etag '" + etag + "' is not one of Moorage; pass the etag of a FileInfo unchanged");
+            throw ApiErrors.invalid("etag '" + etag + "' is not one of Moorage; pass the etag of a FileInfo unchanged");
         }
         return open(key, offset, length, Long.valueOf(version.group(1)), version.group(2) == null ? null : etag);
     }

@@ -37,7 +37,8 @@ final class SeekableParts {
                     throw ApiErrors.wrongSize(size);
                 }
                 // The last part reads on to the end, where a file reports that it has changed.
-                return new LimitedStream(content, end == size ? Long.MAX_VALUE : end - start, moved -> position += moved);
+                return new LimitedStream(
+                        content, end == size ? Long.MAX_VALUE : end - start, moved -> position += moved);
             }
 
             @Override

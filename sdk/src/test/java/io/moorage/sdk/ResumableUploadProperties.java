@@ -137,8 +137,8 @@ class ResumableUploadProperties {
     private void store(RequestBody content) {
         Function<RequestBody, FileInfo> put =
                 body -> api.http().send(ApiRequest.of("PUT", "/f").onceIn("v").body(body), FileInfo.class);
-        PartUpload upload =
-                new PartUpload((RetryingClient) api.http(), ApiRequest.of("POST", "/f").onceIn("v"), WriteOptions.NONE, put, 0);
+        PartUpload upload = new PartUpload(
+                (RetryingClient) api.http(), ApiRequest.of("POST", "/f").onceIn("v"), WriteOptions.NONE, put, 0);
         assertThat(ResumableUpload.suits(content, WriteOptions.NONE)).isTrue();
         new ResumableUpload(put, upload, _ -> hasRoom, () -> nanos).store(new RequestBody() {
             @Override
@@ -260,7 +260,8 @@ class ResumableUploadProperties {
     void onlyATokenThatNothingRenewsIsFixed() {
         try (MoorageApi fixed =
                 MoorageApi.builder().url("http://127.0.0.1:1").token("t").build()) {
-            assertThat(((RetryingClient) fixed.http()).settings().hasFixedToken()).isTrue();
+            assertThat(((RetryingClient) fixed.http()).settings().hasFixedToken())
+                    .isTrue();
         }
         assertThat(((RetryingClient) api.http()).settings().hasFixedToken()).isFalse();
     }

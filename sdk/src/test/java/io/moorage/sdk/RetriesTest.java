@@ -126,7 +126,12 @@ class RetriesTest {
         HttpHandler step = answer(200, "{\"upload\":\"u\",\"version\":\"1\"}");
         script.addAll(List.of(step, step, HttpExchange::close, step, step, answer(200, WRITTEN)));
         int part = PartUpload.partBytes(1);
-        new PartUpload((RetryingClient) api.http(), ApiRequest.of("POST", "/f").onceIn("v"), WriteOptions.NONE, body -> null, 0)
+        new PartUpload(
+                        (RetryingClient) api.http(),
+                        ApiRequest.of("POST", "/f").onceIn("v"),
+                        WriteOptions.NONE,
+                        body -> null,
+                        0)
                 .store(new ByteArrayInputStream(new byte[2 * part + 5]));
         assertThat(headers("Content-Length").subList(1, 5)).containsExactly("" + part, "" + part, "" + part, "5");
     }

@@ -97,8 +97,8 @@ class BucketUpgradeTest {
             VolumeCatalogs catalogs =
                     new VolumeCatalogs(new ClusterMemories(), ignored -> unreliable, InstantSource.system());
             Operator operator = operator(cluster, catalogs);
-            try (ApiServer server =
-                            ApiServerFixture.server(cluster.plane, cluster.client, cluster.users, ApiServerFixture.LIMITS);
+            try (ApiServer server = ApiServerFixture.server(
+                            cluster.plane, cluster.client, cluster.users, ApiServerFixture.LIMITS);
                     S3Client s3 = s3(server)) {
                 await().atMost(Duration.ofSeconds(30))
                         .untilAsserted(() -> assertThatThrownBy(() -> s3.listObjectsV2(b -> b.bucket("docs")))

@@ -67,8 +67,7 @@ public final class MockKubernetes implements AutoCloseable {
 
     /** Starts the API again after {@link #stop}, with the objects it had. */
     public void start() {
-        server = new KubernetesMockServer(
-                new Context(JSON), new MockWebServer(), scripted, dispatcher, false);
+        server = new KubernetesMockServer(new Context(JSON), new MockWebServer(), scripted, dispatcher, false);
         server.init(InetAddress.getLoopbackAddress(), port);
     }
 

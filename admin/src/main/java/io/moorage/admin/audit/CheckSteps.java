@@ -182,8 +182,8 @@ final class CheckSteps {
         try {
             // A follower must have caught up with the list of volumes.
             long minVersion = client.calls().seen(volume.group());
-            CheckReferencesResponse own = client.extents()
-                    .pollCheck(next.getValue(), volume.group(), volume.id(), minVersion, at.id);
+            CheckReferencesResponse own =
+                    client.extents().pollCheck(next.getValue(), volume.group(), volume.id(), minVersion, at.id);
             if (own.hasUnfinished()) {
                 at.isRunning = true;
                 at.failures = 0;

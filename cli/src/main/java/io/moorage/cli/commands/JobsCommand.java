@@ -92,9 +92,11 @@ public final class JobsCommand extends CliCommand {
             return client.cluster().jobs(volume, kind, all);
         } catch (ApiException e) {
             throw e.code().equals(ProblemDocument.NO_ROUTE) || e.code().equals("not-found")
-                    ? ApiErrors.withMessage(e, client.http().url()
-                            + " does not list jobs; name the cluster's port for administration with --api ("
-                            + e.getMessage() + ")")
+                    ? ApiErrors.withMessage(
+                            e,
+                            client.http().url()
+                                    + " does not list jobs; name the cluster's port for administration with --api ("
+                                    + e.getMessage() + ")")
                     : e;
         }
     }

@@ -1,9 +1,9 @@
 package io.moorage.cli.commands;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.moorage.backup.BackupServers;
 import io.moorage.backup.BackupServers.Target;
 import io.moorage.backup.BackupServers.Wanted;
-import io.moorage.backup.BackupServers;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.cli.session.Session;
 import io.moorage.cli.terminal.ExitCode;

@@ -261,7 +261,9 @@ public final class Download {
         } catch (ApiException.ConditionFailed e) {
             throw ApiErrors.withMessage(e, source.path + " was replaced while it was read; get it again");
         } catch (ApiException.NotFound e) {
-            throw e.code().equals("not-found") ? ApiErrors.withMessage(e, source.path + " was removed while it was read") : e;
+            throw e.code().equals("not-found")
+                    ? ApiErrors.withMessage(e, source.path + " was removed while it was read")
+                    : e;
         }
         check(source.path, source.entry, received, digest);
     }

@@ -94,8 +94,7 @@ final class SettingSource {
     private Setting read(String variable) {
         read.add(variable);
         // The operator strips the same blanks from a key that it imports.
-        return new Setting(
-                variable, UserText.value(environment.getOrDefault(variable, "")));
+        return new Setting(variable, UserText.value(environment.getOrDefault(variable, "")));
     }
 
     /** Like {@link #find}, for a value that may also be in a file: that of OPTION-file or VARIABLE_FILE. */

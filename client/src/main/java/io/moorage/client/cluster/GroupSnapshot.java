@@ -240,7 +240,11 @@ public final class GroupSnapshot {
 
     /** Whether the group can store copies of extents for volumes of other groups. */
     public boolean isSharedDataGroup() {
-        return leader.isPresent() && hasServedFormat() && code().isEmpty() && !leader.get().getDedicated() && !isClosed();
+        return leader.isPresent()
+                && hasServedFormat()
+                && code().isEmpty()
+                && !leader.get().getDedicated()
+                && !isClosed();
     }
 
     /** Returns the volumes that have migrated to other groups, or are migrating. */

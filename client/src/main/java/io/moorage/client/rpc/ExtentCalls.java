@@ -211,15 +211,15 @@ public final class ExtentCalls {
     /**
      * Starts or continues a check of references; see {@link CheckReferencesRequest#getCheckId}.
      */
-    public CheckReferencesResponse pollCheck(
-            Member member, GroupId group, long volume, long minVersion, long checkId) {
+    public CheckReferencesResponse pollCheck(Member member, GroupId group, long volume, long minVersion, long checkId) {
         CheckReferencesRequest request = CheckReferencesRequest.newBuilder()
                 .setCheckId(checkId)
                 .setMinVersion(minVersion)
                 .setGroupId(group.toBytes())
                 .setVolumeId(volume)
                 .build();
-        return call(member, checkId == 0 ? CHECK_TIMEOUT_SECONDS : TIMEOUT_SECONDS, stub -> stub.checkReferences(request));
+        return call(
+                member, checkId == 0 ? CHECK_TIMEOUT_SECONDS : TIMEOUT_SECONDS, stub -> stub.checkReferences(request));
     }
 
     /** Returns those of the extents of which a member has no good copy. */

@@ -76,11 +76,13 @@ final class ExtentPlacement {
         Place atHome = state.hasMigration() || !volume.equals(named)
                 ? Place.held(volume.group(), volume, state)
                 : new Place(volume, Optional.empty(), StoreLimits.MAX_EXTENT_BYTES);
-        List<GroupSnapshot> candidates = home.filter(group -> group.leader().isPresent()).isEmpty() || state.getOwnerId() == 0
-                ? List.of()
-                : cluster.ledGroups().stream()
-                        .filter(group -> takes(group, home.get(), home.get().replicasOf(state)))
-                        .toList();
+        List<GroupSnapshot> candidates =
+                home.filter(group -> group.leader().isPresent()).isEmpty() || state.getOwnerId() == 0
+                        ? List.of()
+                        : cluster.ledGroups().stream()
+                                .filter(group ->
+                                        takes(group, home.get(), home.get().replicasOf(state)))
+                                .toList();
         if (candidates.isEmpty()) {
             // The home group then says which disk is full.
             return atHome;

@@ -1,7 +1,6 @@
 package io.moorage.client.volume;
 
 import io.moorage.client.CallOptions;
-import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.client.cache.ExtentCache;
 import io.moorage.client.cold.ColdTier;

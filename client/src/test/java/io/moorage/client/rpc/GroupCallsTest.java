@@ -47,7 +47,6 @@ class GroupCallsTest {
     /** Less than an attempt may last, so that a call that stays with a leader that hangs fails. */
     private static final CallOptions OPTIONS = CallOptions.DEFAULT.withDeadline(Duration.ofMillis(4500));
 
-
     private final List<Node> nodes = new ArrayList<>();
     private final NodeChannels channels = new NodeChannels(null, 1);
     private volatile int leader;

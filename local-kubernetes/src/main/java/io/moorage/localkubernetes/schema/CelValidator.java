@@ -29,6 +29,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class CelValidator {
     private final Map<String, CelRuntime.Program> programs = new ConcurrentHashMap<>();
+
     @SuppressWarnings("deprecation") // The replacement, plannerCelBuilder, evaluates with another runtime.
     private final Cel cel = CelFactory.standardCelBuilder()
             .setStandardMacros(CelStandardMacro.STANDARD_MACROS)

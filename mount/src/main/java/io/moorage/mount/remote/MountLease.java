@@ -2,8 +2,8 @@ package io.moorage.mount.remote;
 
 import io.moorage.mount.linux.Errno;
 import io.moorage.mount.remote.ChangeIds.ChangeId;
-import io.moorage.mount.state.MountCounters.Value;
 import io.moorage.mount.state.MountCounters;
+import io.moorage.mount.state.MountCounters.Value;
 import io.moorage.protocol.errors.Overload;
 import io.moorage.protocol.v1.CloseSessionCall;
 import io.moorage.protocol.v1.DescribeCall;

@@ -59,7 +59,11 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
      * @param beforeLastRelease names of those of them whose build is older than the last release
      * @param problem why the groups are not at full strength; empty if they are
      */
-    record NodesHealth(Set<String> answering, Set<String> withoutLeader, Set<String> beforeLastRelease, Optional<String> problem) {}
+    record NodesHealth(
+            Set<String> answering,
+            Set<String> withoutLeader,
+            Set<String> beforeLastRelease,
+            Optional<String> problem) {}
 
     /**
      * Pure: depends on nothing but its arguments.

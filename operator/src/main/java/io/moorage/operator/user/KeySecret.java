@@ -215,7 +215,8 @@ record KeySecret(AccessKeyPair keys, String rotation, Instant created, List<Form
         return !isOutdated
                 // The garbage collector cannot look up an owner in a version that is not served.
                 && actual.getMetadata().getOwnerReferences().stream()
-                        .anyMatch(owner -> HasMetadata.getApiVersion(StorageUser.class).equals(owner.getApiVersion()))
+                        .anyMatch(owner ->
+                                HasMetadata.getApiVersion(StorageUser.class).equals(owner.getApiVersion()))
                 && data.entrySet().containsAll(desired.getData().entrySet())
                 && CustomResources.labels(actual)
                         .entrySet()

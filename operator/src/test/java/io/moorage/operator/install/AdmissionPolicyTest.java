@@ -199,8 +199,8 @@ class AdmissionPolicyTest {
 
     @Test
     void deletingTheYamlOfAnInstallationKeepsWhatHoldsClustersAndTheGuardItself() throws Exception {
-        List<HasMetadata> guard =
-                new KubernetesSerialization().unmarshal(Files.readString(ChartTest.CHART.resolve("crds/deletion-guard.yml")));
+        List<HasMetadata> guard = new KubernetesSerialization()
+                .unmarshal(Files.readString(ChartTest.CHART.resolve("crds/deletion-guard.yml")));
         assertThat(guard).hasSize(2).allMatch(part -> !part.getFinalizers().isEmpty());
         ValidatingAdmissionPolicySpec rules = ((ValidatingAdmissionPolicy) guard.get(0)).getSpec();
         Map<String, Object> labels = Map.of("moorage.io/deletion-guard", "true");

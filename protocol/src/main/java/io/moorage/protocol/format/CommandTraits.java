@@ -61,61 +61,48 @@ public final class CommandTraits {
             case PUT -> put(command.getPut());
             case APPEND -> append(command.getAppend());
             case COMPOSE -> compose(command.getCompose());
-            case DELETE ->
-                write().changesKey(command.getDelete().getKey());
-            case DELETE_VERSION ->
-                write().changesKey(command.getDeleteVersion().getKey());
+            case DELETE -> write().changesKey(command.getDelete().getKey());
+            case DELETE_VERSION -> write().changesKey(command.getDeleteVersion().getKey());
             case MAKE_DIRECTORY -> makeDirectory(command.getMakeDirectory());
             case REMOVE_DIRECTORY ->
                 write().changesKey(command.getRemoveDirectory().getKey());
-            case SET_LOCK ->
-                write().changesKey(command.getSetLock().getKey());
+            case SET_LOCK -> write().changesKey(command.getSetLock().getKey());
             // Mounts do not show attributes.
             case SET_ATTRIBUTES -> write().takes(Space.RECORDS);
             case SET_VERSIONING -> write();
 
             // Trees
-            case DELETE_TREE ->
-                write().changesTrees(command.getDeleteTree().getPrefix());
+            case DELETE_TREE -> write().changesTrees(command.getDeleteTree().getPrefix());
             case RENAME ->
-                write()
-                        .changesTrees(
+                write().changesTrees(
                                 command.getRename().getFrom(),
                                 command.getRename().getTo());
             case COPY -> copy(command.getCopy());
-            case MOVE_TREE ->
-                write().takes(Space.RECORDS).staysInGroup();
+            case MOVE_TREE -> write().takes(Space.RECORDS).staysInGroup();
 
             // Keys and leases. Holders of leases keep them during a restore.
             case TRANSACT -> transact(command.getTransact());
             case GRANT_LEASE, KEEP_LEASE_ALIVE -> write().waitsForRestore(false);
-            case REVOKE_LEASE ->
-                write().revokes(command.getRevokeLease().getLeaseId());
+            case REVOKE_LEASE -> write().revokes(command.getRevokeLease().getLeaseId());
             case EXPIRE_LEASES -> other();
 
             // Mounts
             case MOUNT -> mount(command.getMount());
             case BUILD_TREE -> other();
             case COMPACT_FILE ->
-                other()
-                        .waitsForRestore(true)
+                other().waitsForRestore(true)
                         .brings(command.getCompactFile().getContent())
                         .takes(command.getCompactFile().hasContent() ? Space.RECORDS : Space.NONE);
 
             // Volumes
-            case CREATE_VOLUME ->
-                other().takes(Space.RECORDS);
+            case CREATE_VOLUME -> other().takes(Space.RECORDS);
             case UPDATE_VOLUME -> updateVolume(command.getUpdateVolume().getSpec());
             // Under an exclusive mount, the volume may only seem empty.
-            case DELETE_VOLUME ->
-                command.getDeleteVolume().getForce()
-                        ? other()
-                        : other().changesTrees("");
+            case DELETE_VOLUME -> command.getDeleteVolume().getForce() ? other() : other().changesTrees("");
             case SET_REPLICATION -> other().waitsForRestore(true);
             case EMIGRATE -> other().staysInGroup();
             case IMPORT_RECORDS ->
-                other()
-                        .takes(
+                other().takes(
                                 command.getImportRecords().hasNext()
                                                 && !command.getImportRecords().getSealed()
                                         ? Space.DATA
@@ -123,27 +110,18 @@ public final class CommandTraits {
 
             // Earlier states
             case CREATE_PIN, RENEW_PIN, RELEASE_PIN, SWEEP_HISTORY -> other();
-            case COPY_AS_OF ->
-                copy(command.getCopyAsOf().getCopy());
+            case COPY_AS_OF -> copy(command.getCopyAsOf().getCopy());
             case RESTORE_STATE ->
-                write()
-                        .changesTrees(command.getRestoreState().getPath())
-                        .takes(Space.RECORDS);
+                write().changesTrees(command.getRestoreState().getPath()).takes(Space.RECORDS);
             case START_RESTORE ->
-                write()
-                        .changesTrees(command.getStartRestore().getPath())
-                        .takes(Space.RECORDS);
+                write().changesTrees(command.getStartRestore().getPath()).takes(Space.RECORDS);
             case CONTINUE_RESTORE -> other();
-            case START_CLONE ->
-                other()
-                        .takes(Space.RECORDS)
-                        .staysInGroup();
+            case START_CLONE -> other().takes(Space.RECORDS).staysInGroup();
             case CONTINUE_CLONE -> other().takes(Space.DATA);
 
             // Extents
             case JOIN_EXTENTS ->
-                other()
-                        .waitsForRestore(true)
+                other().waitsForRestore(true)
                         .brings(Content.newBuilder()
                                 .setStored(command.getJoinExtents().getJoined())
                                 .build());
@@ -151,13 +129,13 @@ public final class CommandTraits {
             case CLAIM_CHUNKS, NOTE_READS, MOVE_EXTENTS, RELEASE_EXTENTS, CONFIRM_RELEASES -> other();
 
             // The group
-            case SET_CLOSED, SET_REDUNDANCY, BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, OPERATION_NOT_SET -> other();
+            case SET_CLOSED, SET_REDUNDANCY, BARRIER, VERIFY_STATE, SUCCEED_GROUP, RAISE_FORMAT, OPERATION_NOT_SET ->
+                other();
         };
     }
 
     private static CommandTraits put(Put put) {
-        return write()
-                .changesKey(put.getKey())
+        return write().changesKey(put.getKey())
                 .brings(put.getContent())
                 .takes(Space.RECORDS)
                 .gives(
@@ -166,15 +144,11 @@ public final class CommandTraits {
     }
 
     private static CommandTraits append(Append append) {
-        return write()
-                .changesKey(append.getKey())
-                .brings(append.getContent())
-                .takes(Space.RECORDS);
+        return write().changesKey(append.getKey()).brings(append.getContent()).takes(Space.RECORDS);
     }
 
     private static CommandTraits compose(Compose compose) {
-        return write()
-                .changesKey(compose.getKey())
+        return write().changesKey(compose.getKey())
                 .takes(Space.RECORDS)
                 .gives(
                         compose.hasPosix() ? compose.getPosix() : null,
@@ -182,15 +156,13 @@ public final class CommandTraits {
     }
 
     private static CommandTraits makeDirectory(MakeDirectory make) {
-        return write()
-                .changesKey(make.getKey())
+        return write().changesKey(make.getKey())
                 .takes(Space.RECORDS)
                 .gives(make.hasPosix() ? make.getPosix() : null, 0);
     }
 
     private static CommandTraits copy(Copy copy) {
-        return write()
-                .changesTrees(copy.getTo())
+        return write().changesTrees(copy.getTo())
                 .takes(Space.RECORDS)
                 .gives(
                         copy.hasPosix() ? copy.getPosix() : null,
@@ -226,8 +198,7 @@ public final class CommandTraits {
         for (MountCommand step : mount.getStepsList()) {
             row.contents.add(step.getContent());
         }
-        return row.waitsForRestore(!call.hasRenewSession())
-                .takes(takesSpace(mount) ? Space.RECORDS : Space.NONE);
+        return row.waitsForRestore(!call.hasRenewSession()).takes(takesSpace(mount) ? Space.RECORDS : Space.NONE);
     }
 
     private static boolean takesSpace(MountCommand mount) {

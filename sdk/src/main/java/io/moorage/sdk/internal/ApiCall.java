@@ -229,8 +229,8 @@ final class ApiCall<T> {
             return ApiErrors.withCode(
                     error,
                     ProblemDocument.NO_ROUTE,
-                            client.url() + " does not serve " + error.problem().instance() + ": " + error.getMessage()
-                                    + "; check the URL, and the release of the server");
+                    client.url() + " does not serve " + error.problem().instance() + ": " + error.getMessage()
+                            + "; check the URL, and the release of the server");
         }
         return error;
     }
@@ -254,10 +254,12 @@ final class ApiCall<T> {
                 hasRenewed = true;
                 return refusal;
             }
-            throw last(ApiErrors.withMessage(refusal, (server.authorization().isEmpty()
-                            ? server + " requires credentials"
-                            : server + " refuses the credentials: " + refusal.getMessage())
-                    + "; " + server.remedy()));
+            throw last(ApiErrors.withMessage(
+                    refusal,
+                    (server.authorization().isEmpty()
+                                    ? server + " requires credentials"
+                                    : server + " refuses the credentials: " + refusal.getMessage())
+                            + "; " + server.remedy()));
         }
         retryAfterSeconds = response.header("Retry-After")
                 .filter(value -> value.matches("\\d{1,6}"))
@@ -278,8 +280,7 @@ final class ApiCall<T> {
         }
         if (status == 403 && !settings.hints().forbidden().isEmpty()) {
             throw last(ApiErrors.withMessage(
-                    refusal,
-                    refusal.getMessage() + "; " + settings.hints().forbidden()));
+                    refusal, refusal.getMessage() + "; " + settings.hints().forbidden()));
         }
         if ((status != 429 && status != 503) || refusal.code().equals("outcome-unknown")) {
             throw last(refusal);
@@ -296,13 +297,17 @@ final class ApiCall<T> {
         int status = response.status();
         if (status / 100 == 3) {
             // Following would send the credentials to a server that the user has not named.
-            throw last(ApiErrors.withMessage(page, server + " redirects with HTTP status " + status + " to '"
-                    + response.header("Location").orElse("")
-                    + "'; give the client the URL of that server, if it is yours"));
+            throw last(ApiErrors.withMessage(
+                    page,
+                    server + " redirects with HTTP status " + status + " to '"
+                            + response.header("Location").orElse("")
+                            + "'; give the client the URL of that server, if it is yours"));
         }
         if (status == 407) {
-            throw last(ApiErrors.withMessage(page, "the proxy for " + server
-                    + " requires credentials that it has not got; give them with java.net.Authenticator"));
+            throw last(ApiErrors.withMessage(
+                    page,
+                    "the proxy for " + server
+                            + " requires credentials that it has not got; give them with java.net.Authenticator"));
         }
         boolean isWrongAddress = status < 500
                 && status != 408

@@ -79,7 +79,10 @@ final class PathCheck {
                 return e.problem().instance().replace("\\", "%5C").equalsIgnoreCase(path);
             }
             // A gateway that passes only some routes on must stay usable.
-            if (expected == ApiCall.Server.IF_ROUTED && ApiErrors.isForeign(e) && e.status() >= 401 && e.status() <= 404) {
+            if (expected == ApiCall.Server.IF_ROUTED
+                    && ApiErrors.isForeign(e)
+                    && e.status() >= 401
+                    && e.status() <= 404) {
                 return true;
             }
             throw e;

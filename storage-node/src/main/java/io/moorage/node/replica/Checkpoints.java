@@ -44,11 +44,7 @@ public final class Checkpoints implements AutoCloseable {
         private final LogHolds.Hold hold;
 
         private Checkpoint(
-                String id,
-                Path directory,
-                Versions.Position position,
-                List<CheckpointFile> files,
-                LogHolds.Hold hold) {
+                String id, Path directory, Versions.Position position, List<CheckpointFile> files, LogHolds.Hold hold) {
             this.id = id;
             this.directory = directory;
             this.position = position;

@@ -268,7 +268,8 @@ final class ApplyContext
             case CREATE_VOLUME -> {
                 checkOpen();
                 StoredRedundancy.checkTakesVolumes(transaction);
-                result.setVolume(createVolume(command.getCreateVolume().getSpec(), null).toProto());
+                result.setVolume(
+                        createVolume(command.getCreateVolume().getSpec(), null).toProto());
             }
             case UPDATE_VOLUME -> {
                 result.setVolume(VolumeManagement.update(this, undeleted(command), command.getUpdateVolume()));

@@ -399,7 +399,13 @@ public final class StoreView implements AutoCloseable {
         long asOf = request.getConcern().getAsOfVersion();
         try (EntryCursor entries = entries(volume.getId(), asOf);
                 EntryCursor probe = entries(volume.getId(), asOf)) {
-            return new MountReads(extent -> inline(volume.getId(), extent), reader(volume.getId()), volume, request, entries, probe)
+            return new MountReads(
+                            extent -> inline(volume.getId(), extent),
+                            reader(volume.getId()),
+                            volume,
+                            request,
+                            entries,
+                            probe)
                     .answer()
                     .setAppliedVersion(version())
                     .build();

@@ -516,7 +516,8 @@ class SalvageProperties {
         }
 
         private static boolean names(Entry note, String key) {
-            if (!note.getKey().startsWith(LostContent.NOTE_PREFIX) || !note.getKey().contains(" to ")) {
+            if (!note.getKey().startsWith(LostContent.NOTE_PREFIX)
+                    || !note.getKey().contains(" to ")) {
                 return false;
             }
             String to = PercentCoding.decode(note.getMetadata(1).getValue());

@@ -24,7 +24,9 @@ class ContractTest {
 
     private static Map<String, Class<?>> records() {
         try {
-            return ClassPath.from(Items.class.getClassLoader()).getTopLevelClasses(Items.class.getPackageName()).stream()
+            return ClassPath.from(Items.class.getClassLoader())
+                    .getTopLevelClasses(Items.class.getPackageName())
+                    .stream()
                     .map(ClassPath.ClassInfo::load)
                     .flatMap(type -> Stream.concat(Stream.of(type), Stream.of(type.getDeclaredClasses())))
                     .filter(type -> type.isRecord() && type != Items.class)

@@ -27,12 +27,12 @@ import io.moorage.mount.csi.v1.VolumeCapability.AccessMode.Mode;
 import io.moorage.mount.csi.v1.VolumeUsage;
 import io.moorage.mount.linux.KernelMounts;
 import io.moorage.mount.linux.KernelMounts.Mounted;
+import io.moorage.testkit.TestJvm;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
-import io.moorage.testkit.TestJvm;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
@@ -287,11 +287,8 @@ class CsiNodeIT {
     }
 
     private Process run(String part) throws IOException {
-        ProcessBuilder command = new ProcessBuilder(TestJvm.command(
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        CsiMain.class.getName(),
-                        part))
+        ProcessBuilder command = new ProcessBuilder(
+                        TestJvm.command("-cp", System.getProperty("java.class.path"), CsiMain.class.getName(), part))
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(
                         Path.of("target", "csi-" + part + ".log").toFile()));

@@ -92,13 +92,16 @@ class FormatUpgradeTest {
             cluster.start(1, cluster.config(1));
             MoorageClient client = cluster.client();
             GroupId group = await().atMost(PATIENCE)
-                    .until(() -> new ClusterSnapshot(client.admin().describe(PATIENCE)).ledGroups(), led -> !led.isEmpty())
+                    .until(
+                            () -> new ClusterSnapshot(client.admin().describe(PATIENCE)).ledGroups(),
+                            led -> !led.isEmpty())
                     .getFirst()
                     .id();
             for (NodeReport leader : client.admin().describe(PATIENCE).subList(0, 2)) {
                 await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> {
                     client.admin().transferLeadership(group, leader.info().map(NodeInfo::getId), PATIENCE);
-                    assertThatThrownBy(() -> client.volumes(group, CallOptions.DEFAULT.withDeadline(Duration.ofMillis(500))))
+                    assertThatThrownBy(() ->
+                                    client.volumes(group, CallOptions.DEFAULT.withDeadline(Duration.ofMillis(500))))
                             .isInstanceOfSatisfying(MoorageException.class, e -> {
                                 assertThat(e.code()).isEqualTo(ErrorCode.ERROR_CODE_UNAVAILABLE);
                                 assertThat(e.getMessage().contains("the group is being upgraded"))
@@ -232,7 +235,8 @@ class FormatUpgradeTest {
                 assertThat(replica.getState()).as(replica.getReason()).isEqualTo(ReplicaState.REPLICA_STATE_READY);
                 assertThat(replica.getMissingExtents()).isZero();
                 assertThat(replica.getStoreFormat()).isEqualTo(format);
-                assertThat(replica.getAppliedIndex()).isEqualTo(replicas.getFirst().getAppliedIndex());
+                assertThat(replica.getAppliedIndex())
+                        .isEqualTo(replicas.getFirst().getAppliedIndex());
             });
         });
     }

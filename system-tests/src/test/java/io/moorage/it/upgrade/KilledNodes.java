@@ -272,7 +272,8 @@ final class KilledNodes {
                 .build();
         TakeSnapshotRequest request =
                 TakeSnapshotRequest.newBuilder().setGroupId(GROUP.toBytes()).build();
-        System.out.println("flushed: " + NodeServiceGrpc.newBlockingStub(channel).takeSnapshot(request));
+        System.out.println(
+                "flushed: " + NodeServiceGrpc.newBlockingStub(channel).takeSnapshot(request));
         channel.shutdown();
     }
 
@@ -294,7 +295,11 @@ final class KilledNodes {
                         "MOORAGE_STORAGE_RESERVE_BYTES", "16MiB"));
         nodes[node] = process.inheritIO().start();
         while (nodes[node].isAlive()
-                && client.admin().describe(Duration.ofSeconds(1)).get(node).info().isEmpty()) {
+                && client.admin()
+                        .describe(Duration.ofSeconds(1))
+                        .get(node)
+                        .info()
+                        .isEmpty()) {
             Thread.sleep(500);
         }
     }

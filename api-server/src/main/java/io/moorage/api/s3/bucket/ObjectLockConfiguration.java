@@ -116,8 +116,8 @@ public final class ObjectLockConfiguration {
             return ObjectLock.getDefaultInstance();
         }
         ObjectLock.Builder lock = ObjectLock.newBuilder().setLegalHold(legalHold.orElse(false));
-        retention.ifPresent(it -> lock.setMode(it.mode().toProto())
-                        .setRetainUntilMs(it.until().toEpochMilli()));
+        retention.ifPresent(it ->
+                lock.setMode(it.mode().toProto()).setRetainUntilMs(it.until().toEpochMilli()));
         return lock.build();
     }
 

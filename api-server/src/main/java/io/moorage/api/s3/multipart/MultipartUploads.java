@@ -49,8 +49,7 @@ public final class MultipartUploads {
         }
         NewObject object = NewObject.of(exchange.headers())
                 .with(acls.ofNewObject(exchange, bucket).attributes(bucket));
-        Optional<Encryptor> encryptor =
-                encryption.forObject(exchange.headers(), bucket.defaultEncryption());
+        Optional<Encryptor> encryptor = encryption.forObject(exchange.headers(), bucket.defaultEncryption());
         Optional<ChecksumChoice> checksum = checksum(exchange);
         ObjectLock lock = ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket);
         List<MetadataItem> attributes = new ArrayList<>(object.attributes(new ContentFacts(0, Optional.empty())));

@@ -139,8 +139,7 @@ public final class CarriedFields implements ObjectFields {
                         () -> new Problem(404, "volume-not-found", refusal + "there is no volume '" + volume + "'"));
         try {
             bucket.checkMayInheritEncryption();
-            return encryption.atLeast(
-                    Optional.ofNullable(asked.kmsKeyId()), bucket.defaultEncryption());
+            return encryption.atLeast(Optional.ofNullable(asked.kmsKeyId()), bucket.defaultEncryption());
         } catch (S3Exception e) {
             throw Problem.invalid(refusal + e.getMessage());
         }

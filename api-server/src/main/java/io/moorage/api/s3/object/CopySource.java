@@ -179,7 +179,6 @@ public record CopySource(Bucket bucket, String key, Optional<String> version) {
         if (!bucket.name().equals(target.name())) {
             target.checkMayInheritEncryption();
         }
-        return encryption.atLeast(
-                encrypted.flatMap(EncryptionInfo::kmsKeyId), target.defaultEncryption());
+        return encryption.atLeast(encrypted.flatMap(EncryptionInfo::kmsKeyId), target.defaultEncryption());
     }
 }

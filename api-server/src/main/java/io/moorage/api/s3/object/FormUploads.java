@@ -107,8 +107,7 @@ public final class FormUploads {
                 options.first("x-amz-checksum-algorithm").map(ChecksumAlgorithm::parse));
         body.limitTo(Math.min(
                 ObjectWrites.MAX_BYTES, policy.map(PostPolicy::maxLength).orElse(Long.MAX_VALUE)));
-        UploadedContent content = new UploadedContent(
-                body, encryption.forObject(options, bucket.defaultEncryption()));
+        UploadedContent content = new UploadedContent(body, encryption.forObject(options, bucket.defaultEncryption()));
         ObjectLock lock = ObjectLockConfiguration.lockOfNewVersion(options, bucket);
         WriteTarget target = WriteTarget.of(exchange, bucket, true);
         StoredObject stored = target.write(() -> ObjectWrites.putFile(target, object, content, lock, () -> {

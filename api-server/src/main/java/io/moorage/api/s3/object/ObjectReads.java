@@ -99,8 +99,7 @@ public final class ObjectReads {
         if (whole) {
             facts.flatMap(ContentFacts::checksum).ifPresent(exchange::setChecksum);
         } else if (partNumber.isPresent()) {
-            facts.flatMap(known -> known.partChecksum(partNumber.get()))
-                    .ifPresent(exchange::setChecksum);
+            facts.flatMap(known -> known.partChecksum(partNumber.get())).ifPresent(exchange::setChecksum);
         }
     }
 

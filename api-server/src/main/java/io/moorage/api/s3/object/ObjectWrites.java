@@ -50,8 +50,7 @@ public final class ObjectWrites {
         Acl acl = acls.ofNewObject(exchange, bucket);
         Optional<EditedObject> edited = EditedObject.of(exchange, bucket, Optional.empty());
         NewObject object = edited.map(EditedObject::withNewContent).orElseGet(() -> asked.with(acl.attributes(bucket)));
-        Optional<Encryptor> encryptor =
-                encryption.forObject(exchange.headers(), bucket.defaultEncryption());
+        Optional<Encryptor> encryptor = encryption.forObject(exchange.headers(), bucket.defaultEncryption());
         ObjectLock usualLock = ObjectLockConfiguration.lockOfNewVersion(exchange.headers(), bucket);
         ObjectLock lock = edited.map(present -> present.lock(usualLock, bucket)).orElse(usualLock);
         UploadBody body = exchange.body(edited.flatMap(EditedObject::checksumAlgorithm));

@@ -50,12 +50,9 @@ class ObjectEncryptionTest {
     void encryptedVolumeNeedsNoOtherKeyUnlessARequestNamesOne() {
         BucketDefault volume = new BucketDefault(null, true);
         String header = "x-amz-server-side-encryption";
-        assertThat(without.forObject(Headers.of(header, "AES256"), volume))
-                .isEmpty();
+        assertThat(without.forObject(Headers.of(header, "AES256"), volume)).isEmpty();
         assertThat(volume.responseHeaders(Headers.of())).containsEntry(header, "AES256");
-        assertThat(with.forObject(
-                                Headers.of(header, "aws:kms", header + "-aws-kms-key-id", "alias/a"),
-                                volume)
+        assertThat(with.forObject(Headers.of(header, "aws:kms", header + "-aws-kms-key-id", "alias/a"), volume)
                         .orElseThrow()
                         .info()
                         .keyId())
@@ -101,9 +98,7 @@ class ObjectEncryptionTest {
                                 "x-amz-server-side-encryption",
                                 "AES256")))
                 .isEqualTo(S3ErrorCode.INVALID_ARGUMENT);
-        assertThat(with.forObject(customer(key, md5), AES256)
-                        .orElseThrow()
-                        .responseHeaders())
+        assertThat(with.forObject(customer(key, md5), AES256).orElseThrow().responseHeaders())
                 .containsEntry(OWN + "key-MD5", md5)
                 .doesNotContainValue(key);
     }
@@ -111,8 +106,8 @@ class ObjectEncryptionTest {
     @Test
     void errorsNeverContainTheKey() throws Exception {
         String secret = base64(new byte[] {1, 2, 3, 4, 5, 6, 7, 8, 9});
-        S3Exception refused = catchThrowableOfType(
-                S3Exception.class, () -> with.forObject(customer(secret, md5(KEY)), NONE));
+        S3Exception refused =
+                catchThrowableOfType(S3Exception.class, () -> with.forObject(customer(secret, md5(KEY)), NONE));
         assertThat(refused.getMessage() + refused.elements()).doesNotContain(secret);
         assertThat(CustomerKey.ofObject(customer(base64(KEY), md5(KEY))).toString())
                 .doesNotContain(base64(KEY));
@@ -144,10 +139,7 @@ class ObjectEncryptionTest {
         EncryptionInfo sealed = new EncryptionInfo(EncryptionInfo.Kind.CLUSTER, "a", key.wrap(KEY), List.of());
         Entry entry = entry(new Encryptor(sealed, key, Map.of()));
         assertThat(with.check(entry, Optional.empty()).orElseThrow().keyId()).isEqualTo("a");
-        assertThat(with.forObject(Headers.of(), AES256)
-                        .orElseThrow()
-                        .info()
-                        .keyId())
+        assertThat(with.forObject(Headers.of(), AES256).orElseThrow().info().keyId())
                 .isEqualTo("b");
         assertThatThrownBy(() -> without.check(entry, Optional.empty())).hasMessageContaining("'a'");
         // A copy is encrypted with the new key.

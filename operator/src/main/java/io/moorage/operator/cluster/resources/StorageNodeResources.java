@@ -19,7 +19,6 @@ import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudget;
 import io.fabric8.kubernetes.api.model.policy.v1.PodDisruptionBudgetBuilder;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.cluster.resources.ClusterResources.Evictions;
-import io.moorage.operator.cluster.resources.UnappliableException;
 import io.moorage.operator.common.Names;
 import io.moorage.protocol.errors.Reason;
 import io.moorage.protocol.format.StoreFormat;
@@ -55,7 +54,8 @@ final class StorageNodeResources {
 
     static String configFile(StorageCluster cluster) {
         Map<String, String> keys = new TreeMap<>(cluster.getSpec().config());
-        Integer maxFormat = Ints.tryParse(keys.getOrDefault("storage.max-format", "").strip());
+        Integer maxFormat =
+                Ints.tryParse(keys.getOrDefault("storage.max-format", "").strip());
         if (maxFormat != null && maxFormat < StoreFormat.LAST_RELEASED) {
             // The nodes would refuse to start.
             throw new UnappliableException(

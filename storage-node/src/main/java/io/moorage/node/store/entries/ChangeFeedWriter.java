@@ -149,10 +149,11 @@ public final class ChangeFeedWriter {
             }
         }
         context.tree().describe(volume, old, now, change);
-        context.transaction().put(
-                Family.CHANGES,
-                Keys.change(volume.id, context.version(), nextOrdinal++),
-                change.build().toByteArray());
+        context.transaction()
+                .put(
+                        Family.CHANGES,
+                        Keys.change(volume.id, context.version(), nextOrdinal++),
+                        change.build().toByteArray());
         volume.feed.count++;
         context.changedVolumes().add(volume.id);
     }
@@ -212,7 +213,8 @@ public final class ChangeFeedWriter {
     /** Deletes all changes of a deleted volume in constant time. The caller deletes the values. */
     public void discard(VolumeState volume) {
         context.transaction().deleteRange(Family.CHANGES, Keys.from(volume.id), Keys.to(volume.id));
-        context.transaction().deleteRange(Family.META, Keys.feedValues(volume.id, 0), Keys.feedValues(volume.id + 1, 0));
+        context.transaction()
+                .deleteRange(Family.META, Keys.feedValues(volume.id, 0), Keys.feedValues(volume.id + 1, 0));
         context.changedVolumes().remove(volume.id);
         released.remove(volume.id);
         volume.feed.count = 0;

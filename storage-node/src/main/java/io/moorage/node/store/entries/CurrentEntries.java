@@ -148,8 +148,8 @@ public final class CurrentEntries {
         }
         boolean enabled = state == VersioningState.VERSIONING_STATE_ENABLED;
         if (now != null) {
-            Entry folded = context.pages().fold(
-                    volume, enabled && !context.keepsOriginals() ? withDefaultRetention(volume, now) : now);
+            Entry folded = context.pages()
+                    .fold(volume, enabled && !context.keepsOriginals() ? withDefaultRetention(volume, now) : now);
             Entry stored = VersionRecords.asCurrent(folded, enabled);
             put(volume, key, stored);
             volume.addLock(stored.getLock());
@@ -330,8 +330,11 @@ public final class CurrentEntries {
     }
 
     private void addHistory(VolumeState volume, byte[] key, long since, Entry old) {
-        context.transaction().put(
-                Family.HISTORY, Keys.version(volume.id, key, since), new HistoryRecord(context.version(), old).toBytes());
+        context.transaction()
+                .put(
+                        Family.HISTORY,
+                        Keys.version(volume.id, key, since),
+                        new HistoryRecord(context.version(), old).toBytes());
         volume.historyEntries++;
         volume.dirty = true;
         context.historyWindow().markChange(volume);
@@ -357,12 +360,13 @@ public final class CurrentEntries {
     private void publish(VolumeState volume, byte[] key, Entry old, Entry now, Cause cause) {
         context.tree().changed(volume, key, old, now);
         if (old != null || now != null) {
-            context.leases().moveKey(
-                    context.transaction(),
-                    volume.id,
-                    key,
-                    old == null ? 0 : old.getLeaseId(),
-                    now == null ? 0 : now.getLeaseId());
+            context.leases()
+                    .moveKey(
+                            context.transaction(),
+                            volume.id,
+                            key,
+                            old == null ? 0 : old.getLeaseId(),
+                            now == null ? 0 : now.getLeaseId());
         }
         if ((old != null || now != null || cause.deleteMarker()) && !Keys.isHidden(key)) {
             changeFeed.record(volume, key, old, now, cause);

@@ -116,10 +116,11 @@ public final class ChunkIndex {
         if (pin != null && claimed.getExtentsCount() > 0) {
             Entry entry = claimed.setVersion(pin.getVersion()).build();
             references.addAll(volume, entry);
-            context.transaction().put(
-                    Family.HISTORY,
-                    Keys.version(volume.id, Keys.utf8("\u0001claims/" + context.version()), pin.getVersion()),
-                    new HistoryRecord(pin.getVersion() + 1, entry).toBytes());
+            context.transaction()
+                    .put(
+                            Family.HISTORY,
+                            Keys.version(volume.id, Keys.utf8("\u0001claims/" + context.version()), pin.getVersion()),
+                            new HistoryRecord(pin.getVersion() + 1, entry).toBytes());
             volume.historyEntries++;
             volume.dirty = true;
         }

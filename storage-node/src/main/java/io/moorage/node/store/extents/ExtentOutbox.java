@@ -85,18 +85,20 @@ public final class ExtentOutbox {
 
         void add(ByteString group, ReleaseExtents.Builder release) {
             // context.version() is that of the last command: a log entry with releases has one.
-            context.transaction().put(
-                    Family.META,
-                    Keys.release(group, context.version(), ordinal++),
-                    release.build().toByteArray());
+            context.transaction()
+                    .put(
+                            Family.META,
+                            Keys.release(group, context.version(), ordinal++),
+                            release.build().toByteArray());
         }
     }
 
     public static void confirm(ExtentContext context, ConfirmReleases confirm) {
-        context.transaction().deleteRange(
-                Family.META,
-                Keys.release(confirm.getGroupId(), 0, 0),
-                Keys.release(confirm.getGroupId(), confirm.getThrough() + 1, 0));
+        context.transaction()
+                .deleteRange(
+                        Family.META,
+                        Keys.release(confirm.getGroupId(), 0, 0),
+                        Keys.release(confirm.getGroupId(), confirm.getThrough() + 1, 0));
     }
 
     /**
@@ -130,7 +132,8 @@ public final class ExtentOutbox {
      *
      * @param resumeAt {@link PendingRelease#getResumeAt} of an earlier listing; empty to begin with the oldest
      */
-    public static List<PendingRelease> pending(KeyValueReader reader, ByteString place, ByteString resumeAt, int limit) {
+    public static List<PendingRelease> pending(
+            KeyValueReader reader, ByteString place, ByteString resumeAt, int limit) {
         byte[] first = Keys.release(place);
         byte[] from = resumeAt.startsWith(ByteString.copyFrom(first)) ? resumeAt.toByteArray() : first;
         try (Cursor cursor = reader.range(Family.META, from, Keys.after(first))) {

@@ -458,8 +458,9 @@ public final class ExtentReferences {
 
     /** Returns the extent's record or null. Skips the look-up for inline extents if the volume shares none. */
     private ExtentRecord find(VolumeState volume, Extent extent, byte[] key) {
-        byte[] value =
-                extent.getInline() && volume.sharedInline == 0 ? null : context.transaction().get(Family.REFS, key);
+        byte[] value = extent.getInline() && volume.sharedInline == 0
+                ? null
+                : context.transaction().get(Family.REFS, key);
         return value == null ? null : ExtentRecord.parse(value);
     }
 

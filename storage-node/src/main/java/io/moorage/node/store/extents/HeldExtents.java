@@ -74,11 +74,12 @@ public final class HeldExtents {
             ExtentRef ref = ref(owner.getId(), extent.getIdHigh(), extent.getIdLow(), extent);
             if (hold.hasSource()) {
                 // Also if it is known: a replica that was restarted has forgotten where to copy it from.
-                context.copies().add(new ExtentCopy(
-                        ref,
-                        hold.getSource().getGroupId(),
-                        hold.getSource().getExtents(i),
-                        hold.getSource().getAddressesList()));
+                context.copies()
+                        .add(new ExtentCopy(
+                                ref,
+                                hold.getSource().getGroupId(),
+                                hold.getSource().getExtents(i),
+                                hold.getSource().getAddressesList()));
             } else if (known == null) {
                 context.referenced().add(ref);
             }
@@ -106,8 +107,13 @@ public final class HeldExtents {
                     record != null && (release.getHeldBeforeMs() == 0 || record.heldAtMs() < release.getHeldBeforeMs());
             if (isDue) {
                 context.transaction().delete(Family.REFS, key);
-                context.released().add(new ExtentRef(
-                        owner.getId(), extent.getIdHigh(), extent.getIdLow(), record.length(), record.crc32c()));
+                context.released()
+                        .add(new ExtentRef(
+                                owner.getId(),
+                                extent.getIdHigh(),
+                                extent.getIdLow(),
+                                record.length(),
+                                record.crc32c()));
                 rest.setExtents(rest.getExtents() - 1).setStoredBytes(rest.getStoredBytes() - record.length());
             }
         }

@@ -86,8 +86,7 @@ public final class LostContent extends RuntimeException {
         try (Cursor notes = reader.range(Family.HEAD, first, Keys.after(first))) {
             for (int read = 0; notes.valid(); notes.next()) {
                 // Among very many such names, a note is assumed: that only keeps bytes for longer.
-                if (++read > MAX_SEARCHED_NAMES
-                        || isWholeContentOf(EntryRecords.parse(notes.value()))) {
+                if (++read > MAX_SEARCHED_NAMES || isWholeContentOf(EntryRecords.parse(notes.value()))) {
                     return true;
                 }
             }

@@ -46,10 +46,11 @@ public final class ReadTimes {
 
     /** Omits inline extents: a time would overwrite their bytes. */
     private static Cursor records(CommandContext context, long volume, long high) {
-        return context.transaction().range(
-                Family.REFS,
-                Keys.extent(volume, high, StoreLimits.INLINE_IDS),
-                Keys.after(Keys.extent(volume, high, -1)));
+        return context.transaction()
+                .range(
+                        Family.REFS,
+                        Keys.extent(volume, high, StoreLimits.INLINE_IDS),
+                        Keys.after(Keys.extent(volume, high, -1)));
     }
 
     /** @param key of an {@code ExtentRecord} that is being deleted */

@@ -56,7 +56,8 @@ public final class EntryOverlay implements KeyValueReader {
         return new EntryOverlay(records, volume, clone.getSourceId(), clone.getVersion(), clone, maxSkippedKeys);
     }
 
-    public static EntryOverlay ofRestore(KeyValueReader records, long volume, RestoreProgress restore, long maxSkippedKeys) {
+    public static EntryOverlay ofRestore(
+            KeyValueReader records, long volume, RestoreProgress restore, long maxSkippedKeys) {
         return new EntryOverlay(records, volume, volume, restore.getFormerVersion(), null, maxSkippedKeys);
     }
 

@@ -112,7 +112,8 @@ public final class ReplicationOperations {
         return isMixed && state.hasBase() ? state.getBase().getVersion() : context.presentState(volume);
     }
 
-    public static Volume set(HistoryContext context, PinOperations pins, VolumeState volume, ReplicationState requested) {
+    public static Volume set(
+            HistoryContext context, PinOperations pins, VolumeState volume, ReplicationState requested) {
         if (requested.getRevision() != volume.replication.getRevision()) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_CONFLICT,

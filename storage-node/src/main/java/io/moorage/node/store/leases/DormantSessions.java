@@ -66,12 +66,13 @@ public final class DormantSessions {
                 || context.leases().dormant(volume.id).size() >= MAX_OF_VOLUME) {
             return false;
         }
-        context.leases().update(
-                context,
-                volume.id,
-                lease.toBuilder()
-                        .setState(SessionState.SESSION_STATE_DORMANT)
-                        .setExpiresAtMs(context.leaseMs() + DORMANT_MS));
+        context.leases()
+                .update(
+                        context,
+                        volume.id,
+                        lease.toBuilder()
+                                .setState(SessionState.SESSION_STATE_DORMANT)
+                                .setExpiresAtMs(context.leaseMs() + DORMANT_MS));
         return true;
     }
 
@@ -151,12 +152,13 @@ public final class DormantSessions {
 
     public void forfeit(long volume, Lease session) {
         Lease.Builder ended = session.toBuilder().setExpiresAtMs(context.leaseMs());
-        context.leases().update(
-                context,
-                volume,
-                context.format() < StoreFormat.DORMANT_SESSIONS
-                        ? ended
-                        : ended.setState(SessionState.SESSION_STATE_FORFEITED));
+        context.leases()
+                .update(
+                        context,
+                        volume,
+                        context.format() < StoreFormat.DORMANT_SESSIONS
+                                ? ended
+                                : ended.setState(SessionState.SESSION_STATE_FORFEITED));
     }
 
     /** Lets the exclusive sessions of a volume run out now. {@link Leases#expire} then ends them, in bounded steps. */

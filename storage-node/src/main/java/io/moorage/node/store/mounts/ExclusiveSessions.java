@@ -187,8 +187,9 @@ final class ExclusiveSessions {
             progress.setFreeBytes(volume.spec.getQuotaBytes() - volume.logicalBytes - volume.noncurrentBytes);
         }
         if (volume.spec.getQuotaEntries() > 0) {
-            progress.setFreeEntries(
-                    volume.spec.getQuotaEntries() - volume.entries - context.leases().unnamedFiles(context, volume));
+            progress.setFreeEntries(volume.spec.getQuotaEntries()
+                    - volume.entries
+                    - context.leases().unnamedFiles(context, volume));
         }
         return MountResponse.newBuilder().setProgress(progress);
     }

@@ -163,7 +163,8 @@ final class MountNames {
     }
 
     /** Checks that a session may change a file, or give it another name. */
-    static void checkAllNames(MountCallContext context, VolumeState volume, MountedFiles files, Found file, Lease session) {
+    static void checkAllNames(
+            MountCallContext context, VolumeState volume, MountedFiles files, Found file, Lease session) {
         files.checkAllNamesInside(file);
         context.exclusions().checkKey(volume, file.key(), session.getId());
         context.links()

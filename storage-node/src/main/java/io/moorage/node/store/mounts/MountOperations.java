@@ -114,10 +114,11 @@ public final class MountOperations {
                                 command.getUser())
                         .getLease();
                 if (context.format() >= StoreFormat.DORMANT_SESSIONS) {
-                    context.leases().update(
-                            context,
-                            volume.id,
-                            lease.toBuilder().clearRemainingMs().setRoot(call.getRoot()));
+                    context.leases()
+                            .update(
+                                    context,
+                                    volume.id,
+                                    lease.toBuilder().clearRemainingMs().setRoot(call.getRoot()));
                 }
                 return response.setInfo(MountInfo.newBuilder().setSession(lease.getId()));
             }
@@ -139,8 +140,9 @@ public final class MountOperations {
                 case RENEW_SESSION -> {
                     context.leases().renew(context, volume, session);
                     if (session.hasExclusion() && DormantSessions.isDormant(session)) {
-                        context.locks().forfeitHoldersBelow(
-                                volume, session.getExclusion().getRoot());
+                        context.locks()
+                                .forfeitHoldersBelow(
+                                        volume, session.getExclusion().getRoot());
                     }
                     return session.hasExclusion()
                             ? ExclusiveSessions.report(

@@ -111,7 +111,8 @@ public final class MountReads {
                 case FRAGMENTED_AFTER -> listFragmented(request.getFragmentedAfter());
                 case LAYOUT_OF ->
                     anyFile(request.getLayoutOf())
-                            .ifPresent(entry -> answer.setEntry(ExtentReferences.locate(reader, volume.getId(), entry)));
+                            .ifPresent(
+                                    entry -> answer.setEntry(ExtentReferences.locate(reader, volume.getId(), entry)));
                 case FRAGMENTS ->
                     anyFile(request.getFragments().getFile().getId())
                             .ifPresent(entry -> read(entry, request.getFragments(), StoreLimits.MAX_EXTENT_BYTES));
@@ -302,7 +303,9 @@ public final class MountReads {
         ExtentLists.Reader around = new ExtentLists.Reader(opened.getExtentsList());
         answer.setExtentBytesBefore(around.skip(offset).bytesBehind())
                 .setExtentBytesAfter(around.skip(length).bytesAhead());
-        answer.setEntry(ExtentReferences.locate(reader, volume.getId(),
+        answer.setEntry(ExtentReferences.locate(
+                reader,
+                volume.getId(),
                 file.toBuilder()
                         .setSize(length)
                         .clearExtents()

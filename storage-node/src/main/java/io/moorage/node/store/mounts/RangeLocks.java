@@ -155,8 +155,8 @@ public final class RangeLocks implements LeaseContext.Locks {
             return;
         }
         List<Lease> holders = new ArrayList<>();
-        try (Cursor cursor = context.transaction().range(
-                Family.DATA, Keys.lockedFile(volume.id, 0, 0), Keys.lockedFile(volume.id, -1, 0))) {
+        try (Cursor cursor = context.transaction()
+                .range(Family.DATA, Keys.lockedFile(volume.id, 0, 0), Keys.lockedFile(volume.id, -1, 0))) {
             while (cursor.valid()) {
                 Lease session = context.leases().find(volume.id, Keys.sessionOfLockedFile(cursor.key()));
                 if (!session.hasExclusion()
@@ -199,10 +199,11 @@ public final class RangeLocks implements LeaseContext.Locks {
         if (session.getLockedFiles() == 0) {
             return;
         }
-        try (Cursor cursor = context.transaction().range(
-                Family.DATA,
-                Keys.lockedFile(volume.id, session.getId(), 0),
-                Keys.lockedFile(volume.id, session.getId() + 1, 0))) {
+        try (Cursor cursor = context.transaction()
+                .range(
+                        Family.DATA,
+                        Keys.lockedFile(volume.id, session.getId(), 0),
+                        Keys.lockedFile(volume.id, session.getId() + 1, 0))) {
             for (; cursor.valid(); cursor.next()) {
                 long fileId = Keys.fileIdOf(cursor.key());
                 put(
@@ -220,10 +221,14 @@ public final class RangeLocks implements LeaseContext.Locks {
         if (locks.isEmpty()) {
             context.transaction().delete(Family.DATA, Keys.locks(volume.id, fileId));
         } else {
-            context.transaction().put(
-                    Family.DATA,
-                    Keys.locks(volume.id, fileId),
-                    RangeLockList.newBuilder().addAllLocks(locks).build().toByteArray());
+            context.transaction()
+                    .put(
+                            Family.DATA,
+                            Keys.locks(volume.id, fileId),
+                            RangeLockList.newBuilder()
+                                    .addAllLocks(locks)
+                                    .build()
+                                    .toByteArray());
         }
     }
 }

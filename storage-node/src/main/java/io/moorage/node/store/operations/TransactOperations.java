@@ -347,9 +347,7 @@ public final class TransactOperations {
     }
 
     private static KeyValue withoutValue(String key, Entry entry) {
-        return KeyValue.newBuilder()
-                .setEntry(EntryRecords.describe(key, entry))
-                .build();
+        return KeyValue.newBuilder().setEntry(EntryRecords.describe(key, entry)).build();
     }
 
     /** Bounds the size of a transaction's response. Once it is spent, entries are returned with their values omitted. */

@@ -118,7 +118,8 @@ public final class TreeOperations {
 
     /** Renames one entry. The caller has checked everything. @param target the entry that it replaces, or null */
     public Entry move(VolumeState volume, byte[] from, Entry source, byte[] to, Entry target) {
-        Entry moved = source.toBuilder().setVersion(context.version()).clearLock().build();
+        Entry moved =
+                source.toBuilder().setVersion(context.version()).clearLock().build();
         if (volume.tree == null) {
             // The result is the same, but the records that this writes belong to the store format.
             entries.shareExtents(volume, from, moved);

@@ -51,12 +51,10 @@ public final class VersionOperations {
         } else {
             now = entries.deleteNoncurrent(volume, key, current, doomed);
         }
-        EntryChange.Builder change = EntryChange.newBuilder()
-                .setReplaced(true)
-                .setPrevious(EntryRecords.describe(delete.getKey(), doomed));
+        EntryChange.Builder change =
+                EntryChange.newBuilder().setReplaced(true).setPrevious(EntryRecords.describe(delete.getKey(), doomed));
         if (now != null) {
-            return change.setEntry(EntryRecords.describe(delete.getKey(), now))
-                    .build();
+            return change.setEntry(EntryRecords.describe(delete.getKey(), now)).build();
         }
         Entry marker = entries.noncurrent().newest(volume, key);
         if (marker != null) {
@@ -98,7 +96,8 @@ public final class VersionOperations {
         Entry entry = require(volume, set.getKey(), key, set.getVersion());
         ObjectLock.Builder lock = entry.getLock().toBuilder();
         if (set.hasRetention()) {
-            ObjectLocks.checkChange(set.getKey(), entry, set.getRetention(), context.timeMs(), set.getBypassGovernance());
+            ObjectLocks.checkChange(
+                    set.getKey(), entry, set.getRetention(), context.timeMs(), set.getBypassGovernance());
             boolean none = set.getRetention().getMode() == RetentionMode.RETENTION_MODE_UNSPECIFIED;
             lock.setMode(set.getRetention().getMode())
                     .setRetainUntilMs(none ? 0 : set.getRetention().getRetainUntilMs());

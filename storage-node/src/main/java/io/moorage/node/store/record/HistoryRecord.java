@@ -19,8 +19,7 @@ public record HistoryRecord(long replacedAt, Entry entry) {
 
     public static HistoryRecord parse(byte[] value) {
         return new HistoryRecord(
-                ByteBuffer.wrap(value).getLong(),
-                EntryRecords.parse(Arrays.copyOfRange(value, 8, value.length)));
+                ByteBuffer.wrap(value).getLong(), EntryRecords.parse(Arrays.copyOfRange(value, 8, value.length)));
     }
 
     public byte[] toBytes() {

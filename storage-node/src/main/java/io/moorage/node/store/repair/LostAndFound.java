@@ -273,8 +273,8 @@ public final class LostAndFound {
                 return;
             }
             boolean isPrivate = volume.tree != null && range != null && !(range.from + range.to).isEmpty();
-            byte[] key = Keys.utf8(
-                    (isPrivate ? privateDirectory() : "") + LostContent.NOTE_PREFIX + position.index() + "." + written + ": " + text);
+            byte[] key = Keys.utf8((isPrivate ? privateDirectory() : "") + LostContent.NOTE_PREFIX + position.index()
+                    + "." + written + ": " + text);
             store.put(Family.DATA, ReferenceRepair.key(volume.id, marker), LostContent.MARKER);
             store.put(Family.HEAD, Keys.entry(volume.id, key), entry.build().toByteArray());
             volume.storedBytes += marker.getStoredLength();

@@ -124,8 +124,8 @@ final class NameRepair {
         if (remains.areLostNewer(Family.HEAD)) {
             forEachDoubtful(
                     Family.HEAD,
-                    (key, value) -> safeVersion =
-                            Math.max(safeVersion, EntryRecords.currentSince(EntryRecords.parse(value))));
+                    (key, value) ->
+                            safeVersion = Math.max(safeVersion, EntryRecords.currentSince(EntryRecords.parse(value))));
         }
         forEachDoubtful(Family.HEAD, (key, value) -> {
             if (Arrays.compareUnsigned(key, Keys.visibleFrom(id)) < 0) {

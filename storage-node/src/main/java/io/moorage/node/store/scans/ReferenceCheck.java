@@ -380,10 +380,7 @@ public final class ReferenceCheck {
                         hiddenEntries++;
                     }
                     if (!isNote) {
-                        visitor.accept(
-                                family,
-                                cursor.key(),
-                                VersionRecords.entryOf(family, cursor.value()));
+                        visitor.accept(family, cursor.key(), VersionRecords.entryOf(family, cursor.value()));
                     }
                 }
             }

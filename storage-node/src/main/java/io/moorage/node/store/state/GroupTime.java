@@ -20,7 +20,8 @@ public final class GroupTime {
     private GroupTime() {}
 
     /** Applies the corrections of a barrier, and returns whether the peak has changed. */
-    public static boolean correct(CommandContext context, HistoryWindow window, Barrier barrier, LongConsumer setTimeMs) {
+    public static boolean correct(
+            CommandContext context, HistoryWindow window, Barrier barrier, LongConsumer setTimeMs) {
         if (context.format() < StoreFormat.TIME_CORRECTION) {
             return false;
         }

@@ -89,10 +89,11 @@ public final class HistoryWindow {
             kept = newestMark(context.transaction(), Keys.timeMark(volume.id, nowMs), ofHorizon);
         }
         context.transaction().deleteRange(Family.META, newestPossible, Keys.timeMark(volume.id, nowMs));
-        context.transaction().deleteRange(
-                Family.META,
-                Keys.leaseMark(volume.id, Long.MAX_VALUE),
-                Keys.after(Keys.leaseMark(volume.id, kept.getLeaseMs())));
+        context.transaction()
+                .deleteRange(
+                        Family.META,
+                        Keys.leaseMark(volume.id, Long.MAX_VALUE),
+                        Keys.after(Keys.leaseMark(volume.id, kept.getLeaseMs())));
         put(volume, kept);
         put(volume, last.toBuilder().setTimeMs(nowMs).build());
     }

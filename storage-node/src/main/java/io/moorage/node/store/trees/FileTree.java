@@ -242,8 +242,8 @@ public final class FileTree implements EntryContext.Tree {
         if (arrives) {
             fields.getLinksBuilder().setTag(tag);
             Arrival arrival = isRenamed ? Arrival.MOVED : writer == Writer.MOUNT ? Arrival.LINKED : Arrival.REPRODUCED;
-            Entry joined = context.links().join(
-                    volume, key, now.toBuilder().setPosix(fields).build(), arrival);
+            Entry joined = context.links()
+                    .join(volume, key, now.toBuilder().setPosix(fields).build(), arrival);
             if (joined != null) {
                 entries.references().exchange(volume, now.getExtentsList(), joined.getExtentsList());
                 return joined;
@@ -396,8 +396,9 @@ public final class FileTree implements EntryContext.Tree {
             if (parent.id == 0) {
                 parent.id = idOfParent(volume, key);
             }
-            context.changedNames().add(new NameChange(
-                    (int) (context.version() % Versions.MAX_BATCH), volume.id, parent.id, old != null));
+            context.changedNames()
+                    .add(new NameChange(
+                            (int) (context.version() % Versions.MAX_BATCH), volume.id, parent.id, old != null));
             if (now == null && TreePaths.isDirectory(key) && TreePaths.isPath(key)) {
                 // Deleting a version removes a directory whatever it has.
                 unsettle(volume, key).removal = Cause.DELETED;

@@ -140,7 +140,8 @@ public final class HardLinks {
 
     /** Returns the other names of a file. It has none unless the index confirms its id. */
     public List<Found> others(VolumeState volume, Found file) {
-        return tagOf(file.entry()) != 0 && FileIndex.confirms(context.transaction(), volume.id, file.key(), file.entry())
+        return tagOf(file.entry()) != 0
+                        && FileIndex.confirms(context.transaction(), volume.id, file.key(), file.entry())
                 ? otherKeys(volume, file.key(), file.entry()).stream()
                         .map(key -> new Found(key, get(volume, key)))
                         .toList()
@@ -279,7 +280,8 @@ public final class HardLinks {
 
     private void settle(VolumeState volume, long id, Unsettled changes) {
         List<String> keys = FileIndex.keysOf(context.transaction(), volume.id, id);
-        boolean losesTag = keys.isEmpty() || (keys.size() == 1 && !context.tree().mayAddNames(volume));
+        boolean losesTag =
+                keys.isEmpty() || (keys.size() == 1 && !context.tree().mayAddNames(volume));
         if (losesTag) {
             FileIndex.removeTag(context.transaction(), volume.id, changes.tag, id);
         }

@@ -173,7 +173,8 @@ public final class MountedFiles {
         }
         return FileIndex.keysOf(reader, volume, file.id()).stream()
                 .anyMatch(key -> KeyRules.isHidden(key)
-                        ? Exclusions.keeperOf(key) != call.getSession() && isActiveExclusion(lease(Exclusions.keeperOf(key)))
+                        ? Exclusions.keeperOf(key) != call.getSession()
+                                && isActiveExclusion(lease(Exclusions.keeperOf(key)))
                         : !isInside(key));
     }
 

@@ -76,8 +76,7 @@ public final class TreeBuild {
         byte[] from = after.length == 0 ? Keys.visibleFrom(volume.id) : Keys.afterKey(volume.id, after);
         try (Cursor cursor = context.transaction().range(Family.HEAD, from, Keys.to(volume.id))) {
             for (int work = 0; cursor.valid() && work < step.getLimit(); cursor.next()) {
-                KeyedEntry next =
-                        new KeyedEntry(Keys.keyOfEntry(cursor.key()), EntryRecords.parse(cursor.value()));
+                KeyedEntry next = new KeyedEntry(Keys.keyOfEntry(cursor.key()), EntryRecords.parse(cursor.value()));
                 page.add(next);
                 // Each slash may stand for a directory that has to be created.
                 work += next.entry.getExtentsCount() + next.key.split("/", -1).length;

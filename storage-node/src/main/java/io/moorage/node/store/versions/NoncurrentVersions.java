@@ -29,12 +29,14 @@ public final class NoncurrentVersions {
 
     /** Adds a version, which takes over the entry's references to extents. */
     public void add(VolumeState volume, byte[] key, Entry entry) {
-        context.transaction().put(Family.VERSIONS, Keys.version(volume.id, key, entry.getVersion()), entry.toByteArray());
+        context.transaction()
+                .put(Family.VERSIONS, Keys.version(volume.id, key, entry.getVersion()), entry.toByteArray());
         if (!entry.getVersioned()) {
-            context.transaction().put(
-                    Family.VERSIONS,
-                    Keys.nullVersion(volume.id, key),
-                    ByteBuffer.allocate(8).putLong(entry.getVersion()).array());
+            context.transaction()
+                    .put(
+                            Family.VERSIONS,
+                            Keys.nullVersion(volume.id, key),
+                            ByteBuffer.allocate(8).putLong(entry.getVersion()).array());
         }
         volume.noncurrentVersions++;
         volume.noncurrentBytes += entry.getSize();
@@ -43,7 +45,8 @@ public final class NoncurrentVersions {
 
     /** Overwrites the record of a version with other attributes or another lock. */
     public void update(VolumeState volume, byte[] key, Entry entry) {
-        context.transaction().put(Family.VERSIONS, Keys.version(volume.id, key, entry.getVersion()), entry.toByteArray());
+        context.transaction()
+                .put(Family.VERSIONS, Keys.version(volume.id, key, entry.getVersion()), entry.toByteArray());
     }
 
     /** Removes a version. The caller takes over its references to extents. */
@@ -67,13 +70,12 @@ public final class NoncurrentVersions {
 
     /** Whether a key without a current entry gets one if this version is removed. */
     public boolean isRevivedWithout(VolumeState volume, byte[] key, Entry removed) {
-        try (Cursor cursor = context.transaction().range(
-                Family.VERSIONS, Keys.version(volume.id, key, -1L), Keys.nullVersion(volume.id, key))) {
+        try (Cursor cursor = context.transaction()
+                .range(Family.VERSIONS, Keys.version(volume.id, key, -1L), Keys.nullVersion(volume.id, key))) {
             if (cursor.valid() && EntryRecords.parse(cursor.value()).getVersion() == removed.getVersion()) {
                 cursor.next();
             }
-            return cursor.valid()
-                    && EntryRecords.parse(cursor.value()).getKind() != EntryKind.ENTRY_KIND_DELETE_MARKER;
+            return cursor.valid() && EntryRecords.parse(cursor.value()).getKind() != EntryKind.ENTRY_KIND_DELETE_MARKER;
         }
     }
 
@@ -82,7 +84,8 @@ public final class NoncurrentVersions {
      *
      * @param current the current entry, or null; it is selected if the selector is empty
      */
-    public static Entry select(KeyValueReader reader, long volume, byte[] key, Entry current, VersionSelector selector) {
+    public static Entry select(
+            KeyValueReader reader, long volume, byte[] key, Entry current, VersionSelector selector) {
         return switch (selector.getWhichCase()) {
             case VERSION ->
                 current != null && current.getVersion() == selector.getVersion()

@@ -148,8 +148,11 @@ public final class Emigration {
         context.transaction().delete(Family.META, Keys.volume(id));
         context.leases().unload(id);
         context.volumes().forget(volume);
-        context.sessions().redact(
-                context.transaction(), id, Volumes.redirected(id, target).failure());
+        context.sessions()
+                .redact(
+                        context.transaction(),
+                        id,
+                        Volumes.redirected(id, target).failure());
         put(Emigrant.newBuilder()
                 .setVolumeId(id)
                 .setOwnerId(volume.ownerId)
@@ -196,7 +199,8 @@ public final class Emigration {
     private void deleteJournal(VolumeState volume, long end) {
         long first = volume.migration.getJournalFirst();
         if (first < end) {
-            context.transaction().deleteRange(Family.META, Keys.journal(volume.id, first), Keys.journal(volume.id, end));
+            context.transaction()
+                    .deleteRange(Family.META, Keys.journal(volume.id, first), Keys.journal(volume.id, end));
         }
     }
 
@@ -206,10 +210,11 @@ public final class Emigration {
     }
 
     private void put(Emigrant.Builder emigrant) {
-        context.transaction().put(
-                Family.META,
-                Keys.emigrant(emigrant.getVolumeId()),
-                emigrant.build().toByteArray());
+        context.transaction()
+                .put(
+                        Family.META,
+                        Keys.emigrant(emigrant.getVolumeId()),
+                        emigrant.build().toByteArray());
     }
 
     private static Refusal conflict(VolumeState volume, String why) {

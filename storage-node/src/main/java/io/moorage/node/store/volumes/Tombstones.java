@@ -99,8 +99,8 @@ public final class Tombstones {
 
     private void removeRecords(VolumeState volume, Family family) {
         byte[] next = volume.tombstone.getNextRecord().toByteArray();
-        try (Cursor cursor =
-                context.transaction().range(family, next.length == 0 ? Keys.from(volume.id) : next, Keys.to(volume.id))) {
+        try (Cursor cursor = context.transaction()
+                .range(family, next.length == 0 ? Keys.from(volume.id) : next, Keys.to(volume.id))) {
             for (; cursor.valid() && left > 0; cursor.next()) {
                 if (family == Family.HEAD) {
                     CurrentEntries.count(

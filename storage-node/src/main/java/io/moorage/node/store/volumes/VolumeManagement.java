@@ -58,8 +58,8 @@ public final class VolumeManagement {
         context.volumes().add(volume);
         context.treeBuild().applySpec(volume);
         // Written again by writeDirty; this makes the transaction count a change.
-        context.transaction().put(
-                Family.META, Keys.volume(volume.id), volume.toProto().toByteArray());
+        context.transaction()
+                .put(Family.META, Keys.volume(volume.id), volume.toProto().toByteArray());
         return volume;
     }
 
@@ -161,12 +161,16 @@ public final class VolumeManagement {
         context.leases().removeVolume(context.transaction(), volume.id);
         context.historyWindow().close(volume);
         context.changedVolumes().remove(volume.id);
-        context.transaction().deleteRange(Family.META, Keys.feedValues(volume.id, 0), Keys.feedValues(volume.id + 1, 0));
-        context.transaction().deleteRange(
-                Family.META, Keys.versioning(volume.id, ""), Keys.versioning(volume.id + 1, ""));
+        context.transaction()
+                .deleteRange(Family.META, Keys.feedValues(volume.id, 0), Keys.feedValues(volume.id + 1, 0));
+        context.transaction()
+                .deleteRange(Family.META, Keys.versioning(volume.id, ""), Keys.versioning(volume.id + 1, ""));
         if (context.format() >= StoreFormat.FORMS) {
-            context.transaction().deleteRange(
-                    Family.META, Keys.chunk(volume.id, ByteString.EMPTY), Keys.chunk(volume.id + 1, ByteString.EMPTY));
+            context.transaction()
+                    .deleteRange(
+                            Family.META,
+                            Keys.chunk(volume.id, ByteString.EMPTY),
+                            Keys.chunk(volume.id + 1, ByteString.EMPTY));
         }
         context.transaction().delete(Family.META, Keys.volume(volume.id));
         context.volumes().remove(volume);
