@@ -237,16 +237,14 @@ class UnreadableReplicationTest {
     }
 
     @Test
-    void greetingTellsWhetherTheStandbyKeepsTimes() throws Exception {
+    void standbyThatWouldLoseTimesIsRefused() throws Exception {
         StandbyTarget present = new StandbyTarget(west.replication()::receive);
         StandbyTarget former =
                 new StandbyTarget((request, body) -> west.replication().receive(request, body).toBuilder()
                         .clearKeepsOriginals()
                         .build());
         leaseEndAfterSending(present);
-        leaseEndAfterSending(former);
-        assertThat(present.losesOriginals()).isFalse();
-        assertThat(former.losesOriginals()).isTrue();
+        assertThatThrownBy(() -> leaseEndAfterSending(former)).hasMessageContaining("upgrade that site");
     }
 
     @Test

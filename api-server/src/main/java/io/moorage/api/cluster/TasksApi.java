@@ -82,7 +82,7 @@ public final class TasksApi {
     private static ProcessTasks json(String process, List<TaskStatus> tasks) {
         return new ProcessTasks(
                 process,
-                tasks.isEmpty() ? "it reports no tasks, and may run an earlier release" : null,
+                tasks.isEmpty() ? "it reports no tasks" : null,
                 tasks.stream()
                         .map(task -> new ProcessTasks.Task(
                                 task.getName(),

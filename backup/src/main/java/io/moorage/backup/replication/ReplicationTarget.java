@@ -56,11 +56,6 @@ public interface ReplicationTarget extends AutoCloseable {
         advance(session, round);
     }
 
-    /** Whether the target is a standby that is too old to keep the times and exact locks of entries. Valid after {@link #greet}. */
-    default boolean losesOriginals() {
-        return false;
-    }
-
     /** Returns why some objects lack their tags; "" if none does. Valid after {@link #greet}. */
     default String tagsRefusal() {
         return "";

@@ -36,8 +36,6 @@ public final class StandbyTarget implements ReplicationTarget {
     private final Pace pace;
 
     /** From the greeting, with which each round begins. */
-    private volatile boolean losesOriginals;
-
     private boolean refusesBase;
 
     public StandbyTarget(Transport transport) {
@@ -52,11 +50,11 @@ public final class StandbyTarget implements ReplicationTarget {
     @Override
     public ReplicationState greet(ReplicationState sender) throws IOException {
         StandbyResponse response = call(StandbyRequest.newBuilder().setGreet(sender));
-        // This is the newest flag that every supported release sets. An older standby would store an untrue copy.
-        if (!response.getKnowsUnsent()) {
-            throw new IOException("the standby runs a release that is no longer supported; upgrade that site");
+        // A standby without these flags would store an untrue copy.
+        if (!response.getKnowsUnsent() || !response.getKeepsOriginals()) {
+            throw new IOException(
+                    "the standby has a release or a store format that is no longer supported; upgrade that site");
         }
-        losesOriginals = !response.getKeepsOriginals();
         refusesBase = response.getRefusesBase();
         return response.getState();
     }
@@ -64,11 +62,6 @@ public final class StandbyTarget implements ReplicationTarget {
     @Override
     public ReplicationState begin(BeginRound begin) throws IOException {
         return call(StandbyRequest.newBuilder().setBegin(begin)).getState();
-    }
-
-    @Override
-    public boolean losesOriginals() {
-        return losesOriginals;
     }
 
     @Override

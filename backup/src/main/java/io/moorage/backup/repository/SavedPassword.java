@@ -3,6 +3,7 @@ package io.moorage.backup.repository;
 import com.google.protobuf.ByteString;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.objectstore.TargetLocation;
+import io.moorage.protocol.config.OldKeys;
 import io.moorage.protocol.config.UserText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -15,8 +16,8 @@ import org.jspecify.annotations.NullMarked;
  * The password of a repository as a user saved it in a file or a Secret.
  *
  * <p>A new repository gets the password that restic reads from the same file: without the byte order mark and the blanks around it. Earlier
- * releases took all bytes for UTF-8, so that the mark became part of the password. Others read UTF-16 without a mark. Their
- * repositories must still open, and so each reading is tried.
+ * releases took all bytes for UTF-8, so that the mark became part of the password. Their repositories must still open, and so each
+ * reading is tried.
  */
 @NullMarked
 public final class SavedPassword {
@@ -28,16 +29,13 @@ public final class SavedPassword {
     public SavedPassword(byte[] saved) {
         this.saved = saved.clone();
         String asUtf8 = new String(saved, StandardCharsets.UTF_8).strip();
-        String text = UserText.isText(saved) ? UserText.value(saved) : asUtf8;
+        byte[] marked = OldKeys.withByteOrderMark(saved);
+        String text = UserText.isText(marked) ? UserText.value(marked) : asUtf8;
         // restic keeps the line ends within a password as they are.
         String first = text.contains("\n") && ByteString.copyFrom(saved).isValidUtf8()
                 ? asUtf8.replaceFirst("^" + BYTE_ORDER_MARK, "").strip()
                 : text;
-        String unmarked = asUtf8.contains("\0")
-                ? UserText.value(
-                        new String(saved, saved[0] == 0 ? StandardCharsets.UTF_16BE : StandardCharsets.UTF_16LE))
-                : first;
-        this.readings = Stream.of(first, asUtf8, text, BYTE_ORDER_MARK + first, unmarked)
+        this.readings = Stream.of(first, asUtf8, text, BYTE_ORDER_MARK + first)
                 .distinct()
                 .toList();
     }
@@ -54,7 +52,7 @@ public final class SavedPassword {
     /** Returns the value for a Secret, from which an operator gets the same readings. */
     public byte[] secretValue() {
         String first = readings.get(0);
-        return first.equals(new String(saved, StandardCharsets.UTF_8).strip()) && !first.contains("\0")
+        return first.equals(new String(saved, StandardCharsets.UTF_8).strip())
                 ? first.getBytes(StandardCharsets.UTF_8)
                 : saved.clone();
     }

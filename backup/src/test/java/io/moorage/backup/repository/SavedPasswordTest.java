@@ -1,5 +1,6 @@
 package io.moorage.backup.repository;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -31,6 +32,9 @@ class SavedPasswordTest {
         assertOpens(location, WITH_MARK);
         // An earlier release made the same password of UTF-16 without a mark.
         assertOpens(location, new SavedPassword("s3crät\n".getBytes(StandardCharsets.UTF_16BE)).secretValue());
+        assertThat(new SavedPassword("s3crät\r\n".getBytes(StandardCharsets.UTF_16LE))
+                        .isSameAs(new SavedPassword(UTF_16)))
+                .isTrue();
         assertThatThrownBy(() -> new SavedPassword(new byte[] {'x'}).open(location, Access.READ))
                 .hasMessageContaining("the key does not open");
     }

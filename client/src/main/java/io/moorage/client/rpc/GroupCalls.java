@@ -173,7 +173,7 @@ public final class GroupCalls implements AutoCloseable {
     /** Starts one attempt of each call at the leader, as {@link NodeCalls#callAll} does; none if no leader is known. */
     List<Supplier<Answer>> attemptAll(GroupId group, List<Call.Builder> batch) {
         return leader(group)
-                .filter(leader -> !directory.isOutdated(leader))
+                .filter(leader -> !directory.isOutdated(group, leader))
                 .map(leader -> calls.callAll(
                         leader.getServiceAddress(), batch, ATTEMPT_NANOS, () -> isReplaced(group, leader)))
                 .orElse(List.of());
@@ -399,7 +399,7 @@ public final class GroupCalls implements AutoCloseable {
             if (leader.isPresent()) {
                 long leftNanos = backoff.leftNanos();
                 try {
-                    return attempt(leader.get(), call.get(), backoff, () -> isReplaced(group, leader.get()));
+                    return attempt(group, leader.get(), call.get(), backoff, () -> isReplaced(group, leader.get()));
                 } catch (CallFailure e) {
                     ErrorDetail last = e.detail();
                     reason = reason(reason, e, leftNanos);
@@ -475,7 +475,7 @@ public final class GroupCalls implements AutoCloseable {
             for (Member member : members) {
                 long leftNanos = backoff.leftNanos();
                 try {
-                    return attempt(member, call, backoff, () -> false);
+                    return attempt(group, member, call, backoff, () -> false);
                 } catch (CallFailure e) {
                     ErrorDetail last = e.detail();
                     reason = reason(reason, e, leftNanos);
@@ -498,8 +498,8 @@ public final class GroupCalls implements AutoCloseable {
         return earlier != null && failure.timedOut() && leftNanos < SHORT_ATTEMPT_NANOS ? earlier : failure.detail();
     }
 
-    private Answer attempt(Member member, Call.Builder call, Backoff backoff, BooleanSupplier isFutile) {
-        if (directory.isOutdated(member)) {
+    private Answer attempt(GroupId group, Member member, Call.Builder call, Backoff backoff, BooleanSupplier isFutile) {
+        if (directory.isOutdated(group, member)) {
             throw new CallFailure(ErrorDetail.newBuilder()
                     .setCode(ErrorCode.ERROR_CODE_UNAVAILABLE)
                     .setMessage("its member " + member.getNodeId()

@@ -7,6 +7,7 @@ import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.client.cluster.NodeReport;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.GroupId;
+import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Member;
 import io.moorage.protocol.v1.ReplicaInfo;
@@ -66,6 +67,9 @@ public final class GroupDirectory {
 
     /** Ids of the nodes whose last answer was {@link NodeReport#isBeforeLastRelease}. */
     private final Set<String> outdated = ConcurrentHashMap.newKeySet();
+
+    /** Groups with volumes below the last released format whose leaders may run that release, which would not refuse the calls itself. */
+    private volatile Set<GroupId> unraised = Set.of();
 
     private volatile String unreachable = "";
     private volatile ClusterSnapshot routed = snapshot;
@@ -185,12 +189,22 @@ public final class GroupDirectory {
                 .map(NodeReport::address)
                 .collect(Collectors.joining(", "));
         routed = new ClusterSnapshot(nodes);
+        unraised = nodes.stream()
+                .filter(node -> node.info()
+                        .filter(info -> info.getSupportedFormat() == StoreFormat.LAST_RELEASED)
+                        .isPresent())
+                .flatMap(node -> node.replicas().stream())
+                .filter(replica -> replica.getRole() == Role.ROLE_LEADER
+                        && replica.getVolumes() > 0
+                        && replica.getStoreFormat() < StoreFormat.LAST_RELEASED)
+                .map(replica -> GroupId.of(replica.getGroupId()))
+                .collect(Collectors.toUnmodifiableSet());
         routedNanos = System.nanoTime();
     }
 
-    /** Whether a member runs a build that would serve a group below the last released store format, and so by older rules. */
-    boolean isOutdated(Member member) {
-        return outdated.contains(member.getNodeId());
+    /** Whether a member might serve its group below the last released store format, and so by older rules. */
+    boolean isOutdated(GroupId group, Member member) {
+        return outdated.contains(member.getNodeId()) || unraised.contains(group);
     }
 
     /** Returns the keys of a group that was locked at the last query. */

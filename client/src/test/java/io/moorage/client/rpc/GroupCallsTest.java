@@ -1,12 +1,14 @@
 package io.moorage.client.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VolumeRef;
+import io.moorage.client.cluster.GroupSnapshot;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Answer;
@@ -51,6 +53,8 @@ class GroupCallsTest {
     private final NodeChannels channels = new NodeChannels(null, 1);
     private volatile int leader;
     private volatile int term = 1;
+    private volatile int format = StoreFormat.LAST_RELEASED;
+    private GroupDirectory directory;
     private GroupCalls calls;
 
     private final class Node {
@@ -141,12 +145,14 @@ class GroupCallsTest {
             ReplicaInfo.Builder replica = ReplicaInfo.newBuilder()
                     .setGroupId(GROUP.toBytes())
                     .setTerm(term)
+                    .setStoreFormat(format)
+                    .setVolumes(1)
                     .setRole(number == leader ? Role.ROLE_LEADER : Role.ROLE_FOLLOWER)
                     .setLeaderNodeId("" + leader);
             nodes.forEach(node -> replica.addMembers(
                     Member.newBuilder().setNodeId("" + node.number).setServiceAddress(node.address())));
             return DescribeResponse.newBuilder()
-                    .setNode(NodeInfo.newBuilder().setId("" + number).setSupportedFormat(StoreFormat.NEWEST))
+                    .setNode(NodeInfo.newBuilder().setId("" + number).setSupportedFormat(StoreFormat.LAST_RELEASED))
                     .addReplicas(replica)
                     .build();
         }
@@ -157,10 +163,9 @@ class GroupCallsTest {
         for (int i = 0; i < 3; i++) {
             nodes.add(new Node(i));
         }
-        calls = new GroupCalls(
-                channels,
-                new GroupDirectory(
-                        new ClusterAdmin(nodes.stream().map(Node::address).toList(), channels)));
+        directory = new GroupDirectory(
+                new ClusterAdmin(nodes.stream().map(Node::address).toList(), channels));
+        calls = new GroupCalls(channels, directory);
         // The first call of a JVM loads gRPC, which can take longer than the deadline of the tests.
         calls.await(GROUP, 1, CallOptions.DEFAULT.withDeadline(Duration.ofMinutes(1)));
         assertThat(nodes.get(0).received).hasValue(1);
@@ -180,6 +185,22 @@ class GroupCallsTest {
         term = 2;
         calls.await(GROUP, 2, OPTIONS);
         assertThat(nodes.get(1).received).hasValue(1);
+    }
+
+    /** A node of the last release would accept the call, and apply it without a volume's default retention. */
+    @Test
+    void groupWithAnOldFormatIsCalledOnlyOnceItIsRaised() throws InterruptedException {
+        format = 14;
+        while (directory.recentSnapshot().ledGroups().stream().allMatch(GroupSnapshot::hasServedFormat)) {
+            Thread.sleep(10);
+            directory.refresh();
+        }
+        assertThatThrownBy(() -> calls.await(GROUP, 2, CallOptions.DEFAULT.withDeadline(Duration.ofMillis(300))))
+                .hasMessageContaining("runs an older version");
+        assertThat(nodes.get(0).received).hasValue(1);
+        format = StoreFormat.LAST_RELEASED;
+        calls.await(GROUP, 2, CallOptions.DEFAULT.withDeadline(Duration.ofMinutes(1)));
+        assertThat(nodes.get(0).received).hasValue(2);
     }
 
     @Test

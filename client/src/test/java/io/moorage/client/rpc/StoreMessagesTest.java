@@ -11,6 +11,7 @@ import io.moorage.protocol.v1.Failure;
 import io.moorage.protocol.v1.RefusalReason;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,7 +63,7 @@ class StoreMessagesTest {
                 RefusalReason.valueOf("REFUSAL_REASON_" + reason),
                 Splitter.on(' ')
                         .splitToStream(arguments)
-                        .map(word -> Longs.tryParse(word) instanceof Long number ? (Object) number : word)
+                        .map(word -> Objects.<Object>requireNonNullElse(Longs.tryParse(word), word))
                         .toArray());
         assertThat(failure.getMessage()).isEqualTo(stored);
         ErrorDetail detail = ErrorDetail.newBuilder()

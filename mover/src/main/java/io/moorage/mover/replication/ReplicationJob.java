@@ -60,7 +60,6 @@ public final class ReplicationJob implements Job {
 
     private volatile String tagsRefusal = "";
     private volatile String denialsProblem = "";
-    private volatile boolean losesOriginals;
     private volatile @Nullable ReplicationProblem problem;
 
     public ReplicationJob(AssignedCluster cluster, JobSpec spec) {
@@ -123,7 +122,6 @@ public final class ReplicationJob implements Job {
             throw new IOException(reason);
         }
         tagsRefusal = target == null ? "" : target.tagsRefusal();
-        losesOriginals = target != null && target.losesOriginals();
         ReplicationProblem obstacle = explain(result);
         problem = obstacle;
         if (result == SendResult.MORE) {
@@ -163,7 +161,7 @@ public final class ReplicationJob implements Job {
     public void describe(JobStatus.Builder status) {
         ReplicationResult.Builder result = role.result().toBuilder();
         Optional.ofNullable(problem).ifPresent(result::setSendProblem);
-        result.setTagsRefusal(tagsRefusal).setLosesOriginals(losesOriginals).setDenialsProblem(denialsProblem);
+        result.setTagsRefusal(tagsRefusal).setDenialsProblem(denialsProblem);
         long done = roundBytes.get();
         status.setOwner(spec.getOwner())
                 .setVolume(spec.getReplication().getVolume().getName())

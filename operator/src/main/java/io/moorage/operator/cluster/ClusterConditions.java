@@ -151,8 +151,11 @@ final class ClusterConditions {
             conditions.set(
                     Moorage.READY,
                     false,
-                    Reason.GROUPS_NOT_READY,
-                    "group " + upgrading.get().id() + " serves when all its storage nodes run this release");
+                    Reason.FORMAT_TOO_OLD,
+                    "group " + upgrading.get().id() + " has store format "
+                            + upgrading.get().description().getStoreFormat()
+                            + ", so its backups, snapshots and replication have stopped, and API servers of this release do not serve it;"
+                            + " update all storage nodes, and remove an old spec.image or a lower storage.max-format");
         } else if (!apiAnswers && round.apiRefusal.isPresent()) {
             conditions.set(Moorage.READY, false, Reason.PODS_REFUSED, round.apiRefusal.get());
         } else if (!apiAnswers) {

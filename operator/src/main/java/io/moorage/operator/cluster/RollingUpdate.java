@@ -29,7 +29,7 @@ import java.util.Set;
  * not answer, and those whose groups have all been without a leader for more than a minute.
  *
  * <p>A node from before the last release keeps its groups from serving, and they may not get back to full strength while it runs. So the
- * update waits only a minute for the groups before it restarts such a node.
+ * update waits only a minute for the groups before it restarts such a node, and not for a pod on a dead machine. It stops if no new pod starts.
  *
  * <p>Nodes of versions before TLS have no certificate, and cannot talk to nodes that have one. Restarting them one at a time would split
  * every group, and the update would never end. So they restart all at once, whatever the state of the groups.
@@ -111,7 +111,7 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
                                     + names(outdated))),
                     Optional.empty());
         }
-        Optional<String> restarting = restarting(cluster, nodes, pods, revision, now);
+        Optional<String> restarting = restarting(cluster, nodes, pods, revision, health, now);
         if (restarting.isPresent()) {
             return waitFor(cluster, updated, restarting.get(), now);
         }
@@ -129,7 +129,9 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
                     .filter(pod -> {
                         String name = pod.getMetadata().getName();
                         return health.beforeLastRelease().contains(name)
-                                ? waitsFor.isEmpty() && hasWaitedForLong(cluster, now)
+                                ? waitsFor.isEmpty()
+                                        && hasWaitedForLong(cluster, now)
+                                        && !failsToStart(pods, revision, health)
                                 : health.withoutLeader().contains(name) && isClusterUnreadyForLong(cluster, now);
                     })
                     .findFirst()
@@ -177,6 +179,16 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
         return pods.stream().map(pod -> pod.getMetadata().getName()).toList();
     }
 
+    /** Whether pods of a revision have got machines, but none of them answers. */
+    private static boolean failsToStart(Collection<Pod> pods, String revision, NodesHealth health) {
+        List<String> scheduled = names(pods.stream()
+                .filter(pod -> revision.equals(revisionOf(pod))
+                        && !pod.isMarkedForDeletion()
+                        && pod.getSpec().getNodeName() != null)
+                .toList());
+        return !scheduled.isEmpty() && scheduled.stream().noneMatch(health.answering()::contains);
+    }
+
     private static boolean hasWaitedForLong(StorageCluster cluster, Instant now) {
         return previous(cluster)
                 .map(UpdateStatus::nodeStartedTime)
@@ -196,9 +208,18 @@ record RollingUpdate(List<Pod> restart, Optional<UpdateStatus> status, Optional<
 
     /** Why an earlier restart is not over yet. A terminating pod still answers, and looks healthy, for some seconds. */
     private static Optional<String> restarting(
-            StorageCluster cluster, StatefulSet nodes, Collection<Pod> pods, String revision, Instant now) {
+            StorageCluster cluster,
+            StatefulSet nodes,
+            Collection<Pod> pods,
+            String revision,
+            NodesHealth health,
+            Instant now) {
         Optional<String> terminating = pods.stream()
                 .filter(pod -> pod.getMetadata().getDeletionTimestamp() != null)
+                // On a dead machine, a pod outlives its grace period until the machine is deleted.
+                .filter(pod -> health.beforeLastRelease().isEmpty()
+                        || Instant.parse(pod.getMetadata().getDeletionTimestamp())
+                                .isAfter(now))
                 .map(pod -> "pod " + pod.getMetadata().getName() + " is terminating")
                 .findFirst();
         if (terminating.isPresent()) {

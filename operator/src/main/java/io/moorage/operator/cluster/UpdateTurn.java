@@ -203,6 +203,8 @@ record UpdateTurn(Optional<String> waitsFor, String release, String updatingTo) 
         return Optional.ofNullable(cluster.getStatus())
                 .flatMap(status -> StatusConditions.find(status.conditions(), Moorage.READY))
                 .map(ready -> !Moorage.isServing(ready)
+                        // Until its update begins, such a cluster has its old API servers, which serve.
+                        && !(Reason.FORMAT_TOO_OLD.is(ready.getReason()) && updatingTo(cluster) == null)
                         && !Instant.parse(ready.getLastTransitionTime())
                                 .plus(DOWN_AFTER)
                                 .isAfter(now))

@@ -16,6 +16,7 @@ import io.moorage.operator.keys.WrappingKey.Cause;
 import io.moorage.operator.keys.WrappingKey.UnusableKeyException;
 import io.moorage.operator.keys.WrappingKey.Unwrapped;
 import io.moorage.protocol.DataKey;
+import io.moorage.protocol.config.OldKeys;
 import io.moorage.protocol.config.UserText;
 import io.moorage.protocol.errors.Reasons;
 import java.io.IOException;
@@ -153,8 +154,9 @@ public final class KeySources {
         if (saved.length <= DataKey.BYTES) {
             return bytes;
         }
-        ByteString text = ByteString.copyFromUtf8(UserText.value(saved));
-        if (UserText.isText(saved) && text.size() == DataKey.BYTES) {
+        byte[] marked = OldKeys.withByteOrderMark(saved);
+        ByteString text = ByteString.copyFromUtf8(UserText.value(marked));
+        if (UserText.isText(marked) && text.size() == DataKey.BYTES) {
             return text;
         }
         return bytes.substring(DataKey.BYTES).toStringUtf8().isBlank() ? bytes.substring(0, DataKey.BYTES) : bytes;

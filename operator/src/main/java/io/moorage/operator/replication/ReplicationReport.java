@@ -129,10 +129,7 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
         // Some stores have no tags, so their lack is no problem that should raise an alert for ever.
         conditions.set(
                 CONDITION,
-                why.equals(SENDING)
-                        || why.equals(FOLLOWING)
-                        || why.reason() == Reason.SENDING_WITHOUT_TAGS
-                        || why.reason() == Reason.SENDING_WITHOUT_TIMES,
+                why.equals(SENDING) || why.equals(FOLLOWING) || why.reason() == Reason.SENDING_WITHOUT_TAGS,
                 why);
         return VolumeStatusBuilder.builder(status)
                 .replication(replication)
@@ -226,13 +223,7 @@ record ReplicationReport(Volume resource, VolumeStatus status) {
         }
         if (state.hasBase() && !state.hasLease() && target.maxLag() != null) {
             return new Explanation(
-                    Reason.CATCHING_UP,
-                    "spec.replicateTo.maxLag is not in force until the lag is below half of it, and all storage nodes are upgraded");
-        }
-        if (state.hasBase() && job.getLosesOriginals()) {
-            return new Explanation(
-                    Reason.SENDING_WITHOUT_TIMES,
-                    "the standby follows this volume, but gives files the time of their arrival and its own default retention. Upgrade that site to store format 18. To correct the files that it has by then, remove spec.replicateTo and add it again");
+                    Reason.CATCHING_UP, "spec.replicateTo.maxLag is not in force until the lag is below half of it");
         }
         return state.hasBase()
                 ? (job.getTagsRefusal().isEmpty() ? SENDING : withoutTags(job.getTagsRefusal()))

@@ -192,7 +192,8 @@ class RollingUpdateTest {
 
     @Test
     void restartsANodeFromBeforeTheLastReleaseAlthoughAGroupLacksAMember() {
-        List<Pod> pods = List.of(pod(0, "old", true), pod(1, "old", true), pod(2, "new", false));
+        Pod third = pod(2, "new", false);
+        List<Pod> pods = List.of(pod(0, "old", true), pod(1, "old", true), third);
         Set<String> both = Set.of("main-node-0", "main-node-1");
         StorageCluster cluster = SnapshotBuilder.cluster(3);
         cluster.setStatus(StorageClusterStatusBuilder.builder()
@@ -209,6 +210,12 @@ class RollingUpdateTest {
         assertThat(restarts.apply(both, 30)).isEmpty();
         assertThat(restarts.apply(both, 61)).containsExactly(pods.get(1));
         assertThat(restarts.apply(Set.of(), 61)).isEmpty();
+
+        third.getSpec().setNodeName("machine");
+        assertThat(restarts.apply(both, 61)).as("the new build does not start").isEmpty();
+        third.getMetadata().setDeletionTimestamp(NOW.plusSeconds(90).toString());
+        assertThat(restarts.apply(both, 61)).as("a pod is terminating").isEmpty();
+        assertThat(restarts.apply(both, 91)).as("its machine is dead").containsExactly(pods.get(1));
     }
 
     @Test

@@ -124,6 +124,18 @@ class UpdateTurnTest {
     }
 
     @Test
+    void clusterWithAnOldFormatBeginsItsUpdateInItsWindowAndThenFinishesIt() {
+        strategy(a, UpdateType.ROLLING_UPDATE, SATURDAYS);
+        conditions(a, false, "Settled", "");
+        StatusConditions.find(a.getStatus().conditions(), Moorage.READY)
+                .orElseThrow()
+                .setReason("FormatTooOld");
+        assertThat(decide(a).waitsFor()).isPresent();
+        write(a, new UpdateTurn(Optional.empty(), "old", "new"));
+        assertThat(decide(a).waitsFor()).isEmpty();
+    }
+
+    @Test
     void clusterGivesUpItsTurnWhenItsWindowClosesUnlessItIsDamaged() {
         strategy(a, UpdateType.ROLLING_UPDATE, SATURDAYS);
         write(a, new UpdateTurn(Optional.empty(), "old", "new"));

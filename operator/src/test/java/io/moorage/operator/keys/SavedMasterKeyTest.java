@@ -19,6 +19,9 @@ class SavedMasterKeyTest {
         assertThat(KeySources.masterKey((KEY + "\r\n").getBytes(StandardCharsets.UTF_16))
                         .toStringUtf8())
                 .isEqualTo(KEY);
+        assertThat(KeySources.masterKey((KEY + "\r\n").getBytes(StandardCharsets.UTF_16LE))
+                        .toStringUtf8())
+                .isEqualTo(KEY);
         assertThat(KeySources.masterKey((KEY + "0").getBytes(StandardCharsets.UTF_8))
                         .size())
                 .isEqualTo(33);

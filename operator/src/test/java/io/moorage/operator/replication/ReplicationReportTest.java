@@ -88,15 +88,9 @@ class ReplicationReportTest {
     }
 
     @Test
-    void oldStandbyAndLeftoversAreReported() {
+    void leftoversAreReported() {
         ReplicationState.Builder state = ReplicationState.newBuilder().setRole(SiteRole.SITE_ROLE_PRIMARY);
         state.getBaseBuilder().setId(1);
-        Explanation old = ReplicationReport.explainSender(
-                state.build(),
-                Optional.of(new Site("west", SiteType.MOORAGE, "https://west.test", null, null, null)),
-                new ReplicateTo("west", null, null, null),
-                ReplicationResult.newBuilder().setLosesOriginals(true).build());
-        assertThat(old.reason()).isEqualTo(Reason.SENDING_WITHOUT_TIMES);
         state.getBaseBuilder().getUnsentBuilder().setHasLeftovers(true);
         assertThat(report(state.build(), "Primary").conditions().get(0).getReason())
                 .isEqualTo("FormerNamesRemain");

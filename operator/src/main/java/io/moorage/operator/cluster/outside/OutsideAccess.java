@@ -203,7 +203,10 @@ public final class OutsideAccess {
             }
             // Without the policy, the proxy would send the requests of a route as plain text.
             JsonNode policy = keep(Piece.POLICY, objects.policySpec(targets));
-            String service = targets.get(targets.size() - 1);
+            // A user may have added other Services to the policy.
+            String service = targets.contains(Names.routesService(cluster))
+                    ? Names.routesService(cluster)
+                    : Names.apiService(cluster);
             if (named.host() != null) {
                 int port = cluster.getSpec().api().service().port();
                 restUrl = keepRoute(Piece.REST_ROUTE, named, gateway, List.of(named.host()), service, port);

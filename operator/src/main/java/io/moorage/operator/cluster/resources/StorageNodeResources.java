@@ -62,7 +62,8 @@ final class StorageNodeResources {
                     Reason.INVALID_CONFIG,
                     "spec.config: storage.max-format is " + maxFormat + ", but groups serve only from store format "
                             + StoreFormat.LAST_RELEASED + " on; remove the key, or set it to "
-                            + StoreFormat.LAST_RELEASED);
+                            + StoreFormat.LAST_RELEASED
+                            + ". Groups with a lower format do not serve during that update");
         }
         keys.put("storage.directory", DATA_DIRECTORY);
         keys.put("network.service-port", String.valueOf(Names.SERVICE_PORT));

@@ -140,6 +140,20 @@ class OutsideAccessTest {
     }
 
     @Test
+    void routesNeverLeadToAServiceThatAUserHasAddedToThePolicy() {
+        defineTypes();
+        OutsideObjects former = new OutsideObjects(cluster(GATEWAY), false);
+        client.resource(Piece.POLICY.object(cluster(GATEWAY), former.policySpec(List.of("main-api", "other"))))
+                .create();
+        createGateway("{name: tls, protocol: HTTPS}");
+        round(GATEWAY);
+        assertThat(stored(Piece.REST_ROUTE)
+                        .at("/spec/rules/0/backendRefs/0/name")
+                        .asText())
+                .isEqualTo("main-api");
+    }
+
+    @Test
     void aNamedListenerGivesNoAddressIfAnotherOneGetsItsRequests() {
         defineTypes();
         createGateway(
