@@ -13,7 +13,8 @@
     <test.slow>
       **/ClonesTest.java, **/EarlierStatesTest.java, **/ExtentStoreGrowthTest.java, **/GroupTimeTest.java,
       **/HealingSimulationTest.java, **/LargeRestoreTest.java, **/NameLeasesTest.java, **/ReplicaLifecycleTest.java,
-      **/FreeingPaceTest.java, **/ReplicaTest.java, **/StripedGroupTest.java, **/VolumeRulesTest.java
+      **/FreeingPaceTest.java, **/ReplayGuardTest.java, **/ReplicaTest.java, **/StoreFormatTest.java,
+      **/StripedGroupTest.java, **/VolumeRulesTest.java
     </test.slow>
   </properties>
 

@@ -72,11 +72,9 @@ class ApiConfigTest {
     }
 
     @Test
-    void theFormerDefaultVolumeOfS3DoesNotStopTheServer() throws Exception {
-        assertThat(load("{kubernetes: {cluster: c}, s3: {default-volume: shared, region: eu}}", LOCAL)
-                        .s3()
-                        .region())
-                .isEqualTo("eu");
+    void removedKeyIsRefusedByItsName() {
+        assertThatThrownBy(() -> load("{kubernetes: {cluster: c}, s3: {default-volume: shared}}", LOCAL))
+                .hasMessageContaining("'s3.default-volume' is not known");
     }
 
     @Test
