@@ -6,6 +6,7 @@ import io.moorage.sdk.http.ApiRequest;
 import io.moorage.sdk.http.RequestBody;
 import io.moorage.sdk.internal.ApiErrors;
 import io.moorage.sdk.internal.LocalFiles;
+import io.moorage.sdk.internal.PartQuota;
 import io.moorage.sdk.internal.RetryingClient;
 import io.moorage.sdk.model.FileBatch;
 import io.moorage.sdk.model.FileInfo;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -119,21 +121,9 @@ public final class FilesClient {
                 http, write("POST", key), options, body -> putWhole(key, body, options), PartUpload.MAX_HELD_BYTES);
     }
 
-    /**
-     * Returns false if the quota is known to lack room for an upload in parts. Parts count beside the file that they will replace, which a
-     * single request does not. They must also leave room for other uploads that run meanwhile.
-     *
-     * @param bytes the size of the upload; -1 to assume the size of the file that it replaces
-     */
-    public boolean hasRoomForParts(String key, long bytes) {
-        try {
-            long replaced = find(key).map(FileInfo::size).orElse(0L);
-            long needed = (bytes < 0 ? replaced : bytes) + 3 * replaced;
-            return replaced == 0 || new VolumesClient(http).get(view.volume()).hasRoomFor(needed);
-        } catch (ApiException e) {
-            // A user may have the right to write only.
-            return true;
-        }
+    private boolean hasRoomForParts(String key, long bytes) {
+        return PartQuota.hasRoom(
+                () -> find(key), () -> new VolumesClient(http).get(view.volume()), OptionalLong.of(bytes));
     }
 
     /**

@@ -10,12 +10,14 @@ import io.moorage.sdk.MoorageApi;
 import io.moorage.sdk.WriteOptions;
 import io.moorage.sdk.http.ApiException;
 import io.moorage.sdk.http.RequestBody;
+import io.moorage.sdk.internal.PartQuota;
 import io.moorage.sdk.model.FileInfo;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.SequenceInputStream;
+import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
@@ -69,7 +71,10 @@ public final class StreamUpload {
             progress.moved(kept.length);
         } else {
             LongInput body = new LongInput(new SequenceInputStream(new ByteArrayInputStream(kept), source));
-            entry = files.hasRoomForParts(target.key(), -1)
+            entry = PartQuota.hasRoom(
+                            () -> files.find(target.key()),
+                            () -> api.volumes().get(target.volume()),
+                            OptionalLong.empty())
                     ? inParts.run(() -> files.putInParts(target.key(), body, WriteOptions.NONE))
                     : files.put(target.key(), RequestBody.once(body), WriteOptions.NONE);
             sent = body.sent;

@@ -163,10 +163,6 @@ public final class SoleOwnership {
     }
 
     private Optional<Doubt> examine() {
-        if (resource.get().getUid().isEmpty()) {
-            // An operator of an earlier release could not pass a confirmation on.
-            return Optional.empty();
-        }
         try {
             Residence here = ledger.residence();
             List<String> foreign =
