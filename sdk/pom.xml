@@ -12,7 +12,7 @@
 
   <properties>
     <!-- The build whose API this module must keep, apart from io.moorage.sdk.internal. Its jar is in the directory baseline; release/sdk-baseline.sh replaces both. -->
-    <sdk.baseline>51616c44</sdk.baseline>
+    <sdk.baseline>16c742e1</sdk.baseline>
     <test.slow>**/DeadPeersTest.java</test.slow>
   </properties>
 
