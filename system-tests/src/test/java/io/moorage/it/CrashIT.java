@@ -23,14 +23,19 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills processes of a cluster with SIGKILL while clients write, and looks for every acknowledged byte. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class CrashIT {
     private static final int WRITERS = 6;
     private static final int CLI_FILES = 600;
@@ -38,21 +43,27 @@ class CrashIT {
     private static final int OLD_SIZE = 1 << 20;
 
     @TempDir
-    Path directory;
+    static Path directory;
 
-    private ProcessCluster cluster;
-    private RestClient.Files files;
+    /** Each test leaves the cluster whole for the next one. */
+    private static ProcessCluster cluster;
+
+    private static RestClient.Files files;
     private final ExecutorService executor = Executors.newCachedThreadPool();
 
-    @BeforeEach
-    void start() throws Exception {
-        cluster = new ProcessCluster(directory, "kept");
+    @BeforeAll
+    static void start() throws Exception {
+        cluster = new ProcessCluster(directory, ProcessCluster.QUICK_COMPILER, "--volume", "kept");
         files = cluster.rest().files("kept");
     }
 
     @AfterEach
-    void stop() throws Exception {
+    void stopWriters() {
         executor.shutdownNow();
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
         cluster.close();
     }
 
@@ -134,14 +145,16 @@ class CrashIT {
         // The upload of a file is retried until it succeeds, also with one node down.
         Path file = Files.write(directory.resolve("big"), newContent);
         cluster.run("put", file.toString(), "kept:big").succeeded();
-        cluster.run("get", "kept:big", directory.resolve("back").toString()).succeeded();
-        assertThat(Files.mismatch(file, directory.resolve("back"))).isEqualTo(-1);
+        cluster.run("get", "kept:big", directory.resolve("big-back").toString()).succeeded();
+        assertThat(Files.mismatch(file, directory.resolve("big-back"))).isEqualTo(-1);
 
         cluster.run("up").succeeded();
         cluster.run("status", "--wait", "90s").succeeded();
     }
 
+    /** Runs last, because its second server stops only after the test. */
     @Test
+    @Order(Integer.MAX_VALUE)
     void statusWaitsForAllApiServers() throws Exception {
         scaleApiServers(2);
         try {

@@ -43,7 +43,7 @@ class FailoverIT {
     @Test
     void writesResumeWithin15SecondsOfTheLeadersDeathAndNoneIsLost() throws Exception {
         ExecutorService executor = Executors.newFixedThreadPool(WRITERS);
-        try (ProcessCluster cluster = new ProcessCluster(directory, "v");
+        try (ProcessCluster cluster = new ProcessCluster(directory, ProcessCluster.QUICK_COMPILER, "--volume", "v");
                 TlsIdentity identity = TlsIdentity.open(cluster.apiServerIdentity());
                 MoorageClient client = new MoorageClient(cluster.serviceAddresses(), 4, identity)) {
             VolumeStore volume = client.store(await().atMost(LIMIT)

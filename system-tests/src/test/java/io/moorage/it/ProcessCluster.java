@@ -27,6 +27,9 @@ public final class ProcessCluster implements AutoCloseable {
     private static final Path JAVA = Path.of(System.getProperty("java.home"), "bin", "java");
     private static final int COMMAND_LIMIT_MINUTES = 4;
 
+    /** Variables for processes that end before the optimizing compiler would pay. */
+    public static final Map<String, String> QUICK_COMPILER = Map.of("MOORAGE_JVM_OPTIONS", "-XX:TieredStopAtLevel=1");
+
     /** The outcome of a command. */
     public record Result(int exitCode, String out, String err) {
         public JsonNode json() throws IOException {

@@ -29,7 +29,8 @@ class RecoverCommandIT {
     @Test
     @Timeout(300)
     void clusterContinuesFromTheLastDiskAndGrowsToThreeReplicasAgain() throws Exception {
-        try (ProcessCluster started = new ProcessCluster(directory, "kept")) {
+        try (ProcessCluster started =
+                new ProcessCluster(directory, ProcessCluster.QUICK_COMPILER, "--volume", "kept")) {
             cluster = started;
             RestClient.Files files = cluster.rest().files("kept");
             for (int i = 0; i < FILES; i++) {

@@ -12,7 +12,8 @@ class WireIT {
     @Test
     void everyOperationAnswersAsTheReleaseDid(@TempDir Path directory) throws Exception {
         List<WireScenario.Exchange> answers;
-        try (ProcessCluster cluster = new ProcessCluster(directory, "first")) {
+        try (ProcessCluster cluster =
+                new ProcessCluster(directory, ProcessCluster.QUICK_COMPILER, "--volume", "first")) {
             answers = WireScenario.run(cluster.rest());
         }
         List<WireScenario.Exchange> recorded = WireScenario.recorded();

@@ -68,7 +68,7 @@ final class JourneySite implements AutoCloseable {
 
     JourneySite(Path directory) throws Exception {
         this.directory = directory;
-        cluster = new ProcessCluster(directory, "photos");
+        cluster = new ProcessCluster(directory, ProcessCluster.QUICK_COMPILER, "--volume", "photos");
         running.add(cluster);
         LocalCluster local = LocalCluster.find(cluster.data()).orElseThrow();
         api = local.api();

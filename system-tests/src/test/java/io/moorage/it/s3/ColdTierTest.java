@@ -114,6 +114,9 @@ import software.amazon.awssdk.services.s3.model.Transition;
 /** The cold store is another bucket of the same S3 server. The tests run the mover's steps themselves, with a clock of their own. */
 @ExtendWith(S3Fixture.class)
 class ColdTierTest {
+    /** The shared cluster remembers its last confirmed owner, so all later tests must name it. */
+    private static String clusterUid = "original";
+
     private static final AtomicInteger COUNT = new AtomicInteger();
     private static final int SIZE = 300_000;
     /** A read of cold bytes takes a pin, which lasts 90 s if its release is lost. */
@@ -147,7 +150,8 @@ class ColdTierTest {
     private final List<io.moorage.crds.Volume> resources =
             new ArrayList<>(List.of(S3Fixture.resource(name).get()));
     private StorageCluster cluster;
-    private final ClusterResource.Builder resource = ClusterResource.newBuilder();
+    private final ClusterResource.Builder resource =
+            ClusterResource.newBuilder().setUid(clusterUid);
 
     @BeforeEach
     void connect() {
@@ -406,7 +410,6 @@ class ColdTierTest {
 
     @Test
     void copyOfTheClusterDeletesNothingUntilItsOwnerConfirms() throws Exception {
-        resource.setUid("original");
         put("a", SIZE, "GLACIER");
         put("b", SIZE, "GLACIER");
         passUntil(() -> status().bytes() == 2 * SIZE);
@@ -429,6 +432,7 @@ class ColdTierTest {
         assertThat(allObjects()).isEqualTo(before);
         assertThat(status().warning()).contains(Moorage.SOLE_OWNER_ANNOTATION + "=");
 
+        clusterUid = resource.getUid();
         resource.setConfirmation(status().warning().replaceAll(".*=", ""));
         pass();
         now = now.plus(Duration.ofDays(1));
