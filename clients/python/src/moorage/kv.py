@@ -1,6 +1,7 @@
 """Keys and values over HTTP, with the standard library only."""
 
 import base64
+import codecs
 import configparser
 import ipaddress
 import os
@@ -125,6 +126,14 @@ def _is_loopback(host: str) -> bool:
 def _stored_access_key() -> Tuple[str, str]:
     file = os.environ.get("MOORAGE_CREDENTIALS") or os.path.expanduser("~/.moorage/credentials")
     stored = configparser.ConfigParser(interpolation=None)
-    if not stored.read(file):
-        raise ValueError(f"there are no credentials: give a token or an access_key, or write them to {file}")
-    return stored["default"]["aws_access_key_id"], stored["default"]["aws_secret_access_key"]
+    try:
+        with open(file, "rb") as source:
+            saved = source.read()
+    except OSError as error:
+        raise ValueError(f"there are no credentials: give a token or an access_key, or write them to {file}") from error
+    try:
+        stored.read_string(saved.decode("utf-16" if saved.startswith((codecs.BOM_LE, codecs.BOM_BE)) else "utf-8-sig"))
+        return stored["default"]["aws_access_key_id"], stored["default"]["aws_secret_access_key"]
+    except (UnicodeDecodeError, configparser.Error, KeyError):
+        # The cause may quote the secret.
+        raise ValueError(f"{file} has no aws_access_key_id and aws_secret_access_key below [default]; correct it, and save it as UTF-8") from None

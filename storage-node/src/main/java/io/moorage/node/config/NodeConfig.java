@@ -175,8 +175,8 @@ public record NodeConfig(
                                         + " lowest value of all nodes holds for every group. With the format of the"
                                         + " previous release, that release can still be started after an upgrade,"
                                         + " and features that need a newer format are unavailable.",
-                                "; remove the setting, or override it with MOORAGE_STORAGE_MAX_FORMAT="
-                                        + StoreFormat.LAST_RELEASED),
+                                "; remove the setting. If it is in the spec.config of a stopped `moorage serve`, start that with MOORAGE_STORAGE_MAX_FORMAT="
+                                        + StoreFormat.LAST_RELEASED + " first"),
                         settings.flag(
                                 "upgrade.await-operator",
                                 false,

@@ -97,6 +97,15 @@ record PolicyCondition(Operator operator, Quantifier quantifier, boolean ifExist
             };
         }
 
+        /** Describes a value that this operator {@link #accepts}, for an operator that refuses some. */
+        String example() {
+            return switch (this) {
+                case BOOL, NULL -> "true or false";
+                case IP_ADDRESS, NOT_IP_ADDRESS -> "an address or a range, such as 10.0.0.0/8 or 2001:db8::/32";
+                default -> name().startsWith("DATE") ? "a time, such as 2030-01-31T12:00:00Z" : "a number";
+            };
+        }
+
         private static BiPredicate<String, String> byDate(IntPredicate order) {
             return (policy, request) -> date(request)
                     .filter(time -> order.test(time.compareTo(date(policy).orElseThrow())))

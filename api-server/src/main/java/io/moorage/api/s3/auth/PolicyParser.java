@@ -276,7 +276,8 @@ final class PolicyParser {
         for (String value : values) {
             checkVariables(key, value);
             if (!operator.accepts(value)) {
-                throw malformed("Condition value '" + value + "' of " + key + " is invalid for " + operator.title());
+                throw malformed("Condition value '" + value + "' of " + key + " is invalid for " + operator.title()
+                        + "; write " + operator.example());
             }
         }
         return new PolicyCondition(operator, quantifier, ifExists, lower, values);

@@ -207,7 +207,10 @@ class BucketPolicyTest {
             {good.replace("Allow", "Maybe"), "Invalid effect: 'Maybe'"},
             {allowAll("{'DateAround':{'aws:CurrentTime':'2030-01-01T00:00:00Z'}}"), "'DateAround' is not supported"},
             {allowAll("{'StringEquals':{'aws:PrincipalOrgID':'o-1'}}"), "'aws:PrincipalOrgID' is not supported"},
-            {allowAll("{'IpAddress':{'aws:SourceIp':'10.0.0.0/33'}}"), "'10.0.0.0/33'"},
+            {
+                allowAll("{'IpAddress':{'aws:SourceIp':'10.0.0.0/33'}}"),
+                "'10.0.0.0/33' of aws:SourceIp is invalid for IpAddress; write an address"
+            },
             {allowAll("{'IpAddress':{'aws:SourceIp':'localhost'}}"), "'localhost'"},
             {allowAll("{'Bool':{'aws:SecureTransport':'maybe'}}"), "'maybe'"},
             {good.replace("'Effect'", "'Extra':1,'Effect'"), "Unknown field Extra"},
