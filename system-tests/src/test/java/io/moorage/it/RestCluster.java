@@ -1,5 +1,7 @@
 package io.moorage.it;
 
+import static org.awaitility.Awaitility.await;
+
 import io.moorage.api.config.ApiConfig;
 import io.moorage.client.cache.CacheSettings;
 import io.moorage.client.cache.ExtentCache;
@@ -10,6 +12,7 @@ import io.moorage.testkit.InProcessCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 
 /** An {@link ApiServerFixture} with an extent cache and three real storage nodes, all in this JVM. */
 public final class RestCluster extends ApiServerFixture {
@@ -34,12 +37,16 @@ public final class RestCluster extends ApiServerFixture {
     }
 
     private static GroupId group(MoorageClient client) {
-        return client.admin().describe(Duration.ofSeconds(2)).stream()
-                .flatMap(node -> node.replicas().stream())
-                .filter(replica -> !replica.getSystem())
-                .map(ReplicaInfo::getGroupId)
-                .map(GroupId::of)
-                .findFirst()
+        return await().atMost(Duration.ofMinutes(1))
+                .pollDelay(Duration.ZERO)
+                .until(
+                        () -> client.admin().describe(Duration.ofSeconds(2)).stream()
+                                .flatMap(node -> node.replicas().stream())
+                                .filter(replica -> !replica.getSystem())
+                                .map(ReplicaInfo::getGroupId)
+                                .map(GroupId::of)
+                                .findFirst(),
+                        Optional::isPresent)
                 .orElseThrow();
     }
 

@@ -3,6 +3,7 @@ package io.moorage.it.contract;
 import static io.moorage.it.RestClient.assertStatus;
 import static io.moorage.it.RestClient.json;
 import static io.moorage.it.RestClient.text;
+import static org.awaitility.Awaitility.await;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -20,6 +21,7 @@ import io.moorage.it.RestCluster;
 import io.moorage.it.TestUsers;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -223,6 +225,15 @@ class RestAuditTest {
                     .orElse(MissingNode.getInstance());
         }
 
+        /** After a pause of the machine, a server may answer 503 for a second. Such an answer is no state. */
+        private HttpResponse<byte[]> readState(String path) {
+            return await().atMost(Duration.ofMinutes(1))
+                    .pollInSameThread()
+                    .pollDelay(Duration.ZERO)
+                    .pollInterval(Duration.ofMillis(100))
+                    .until(() -> admin.send("GET", path, null), answer -> answer.statusCode() == 200);
+        }
+
         /** Returns the files, followed by all settings. */
         private List<Object> state() throws Exception {
             List<Object> state = new ArrayList<>();
@@ -233,9 +244,9 @@ class RestAuditTest {
                     "/storage/notification-targets",
                     "/storage/users",
                     "/storage/config")) {
-                state.add(text(admin.send("GET", path, null)));
+                state.add(text(readState(path)));
             }
-            state.add(json(admin.send("GET", "/changes/v/webhooks", null)).findValuesAsText("name"));
+            state.add(json(readState("/changes/v/webhooks")).findValuesAsText("name"));
             cluster.admin
                     .resources(Volume.class)
                     .inAnyNamespace()
