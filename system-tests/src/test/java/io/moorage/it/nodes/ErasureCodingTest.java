@@ -277,23 +277,26 @@ class ErasureCodingTest {
                 .isEqualTo(1);
         assertThat(group(striped).description().getExtentOwners()).isZero();
 
-        // A shard of another extent, with valid checksums of its own, is in the place of a good one.
+        // Shards of another extent, with valid checksums of their own, are in the places of good ones.
         write("other", MIB);
         code(Duration.ZERO);
         Extent place = Places.located(client.extents()
                 .list(store.volume().group(), store.volume().id(), null, 1, 0)
                 .getExtents(0));
-        int forged = nodeOfSlot(TWO_TWO.slotOf(0, place.getIdHigh()));
         int wiped = nodeOfSlot(TWO_TWO.slotOf(1, place.getIdHigh()));
-        cluster.stop(forged);
-        forge(
-                forged,
-                new ExtentKey(
-                        place.getOwnerId(),
-                        place.getIdHigh(),
-                        ErasureCode.shardIdLow(place.getIdLow(), TWO_TWO.slotOf(0, place.getIdHigh()))));
-        cluster.start(forged);
-        awaitAllShards(striped);
+        // A rebuild prefers the members to which it is connected, so each pair of the other shards must have a wrong
+        // one.
+        for (int shard : List.of(0, 2)) {
+            int slot = TWO_TWO.slotOf(shard, place.getIdHigh());
+            int forged = nodeOfSlot(slot);
+            cluster.stop(forged);
+            forge(
+                    forged,
+                    new ExtentKey(
+                            place.getOwnerId(), place.getIdHigh(), ErasureCode.shardIdLow(place.getIdLow(), slot)));
+            cluster.start(forged);
+            awaitAllShards(striped);
+        }
         cluster.stop(wiped);
         wipeAndStart(wiped);
         await().atMost(TIMEOUT)
