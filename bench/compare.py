@@ -87,6 +87,7 @@ def parse_options() -> argparse.Namespace:
     rare = " and ".join(name for name in rows if name not in usual)
     add("--tools", type=Path, metavar="DIR", help="has wrk and the other stores in bin/ (default: the PATH has them)")
     add("--stores", type=names(STORES), help=f"of {', '.join(STORES)} (default: the clusters; moorage with --other*)")
+    add("--plain-http", action="store_true", help="clients use HTTP instead of HTTPS; garage is measured only with this")
     add("--cgroup", type=Path, metavar="DIR", help="control group for serve, such as one with a memory limit")
     add("--rows", type=names(rows), default=usual, help=f"of {', '.join(rows)} (default: all but {rare})")
     add("--phases", type=names((COLD, WARM)), default="cold,warm", help="(default: %(default)s)")
@@ -109,7 +110,10 @@ def parse_options() -> argparse.Namespace:
     options = parser.parse_args()
     if options.other_env and not options.other:
         options.other = options.moorage
-    options.stores = options.stores or (["moorage"] if options.other else CLUSTERS)
+    clusters = [name for name in CLUSTERS if name != "garage" or options.plain_http]
+    options.stores = options.stores or (["moorage"] if options.other else clusters)
+    if "garage" in options.stores and not options.plain_http:
+        parser.error("garage cannot serve HTTPS; add --plain-http, or choose other --stores")
     if (options.other or options.env) and not {"moorage", "serve"} & set(options.stores):
         parser.error("--other, --other-env and --env need moorage or serve in --stores")
     if options.directory and not options.directory.is_dir():
@@ -141,6 +145,8 @@ def choose_stores(options: argparse.Namespace, plan: Plan, work: Path) -> list[S
             stores.append(PEERS[name](*place(), options.tools))
         elif name in SINGLE_PEERS:
             stores.append(SINGLE_PEERS[name](*place(), options.tools))
+    for store in stores:
+        store.https = not options.plain_http
     stores = [store for store in stores if any(plan.measures(store, row) for row in plan.rows)]
     if not stores:
         raise BenchError(

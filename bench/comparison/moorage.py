@@ -32,13 +32,16 @@ class ObjectsAndKeys(S3Store):
         self._authorization = {"Authorization": f"Basic {basic}"}
         super().connect(port, access_key, secret_key, create_bucket=create_bucket)
 
+    def rest(self, method: str, target: str, payload: int = 0) -> Request:
+        return Request(self.port, method, target, self._authorization, payload=payload, https=self.https)
+
     def supports(self, row: Row) -> bool:
         return True
 
     def put(self, api: Api, key: str, size: int) -> Request:
         if api is Api.OBJECTS:
             return super().put(api, key, size)
-        return Request(self.port, "PUT", f"/kv/{BUCKET}/{key}", self._authorization, payload=size)
+        return self.rest("PUT", f"/kv/{BUCKET}/{key}", size)
 
     def place(self, keys: list[str], size: int) -> bool:
         if len(keys) < HUGE_SET:
@@ -47,7 +50,7 @@ class ObjectsAndKeys(S3Store):
         def store(start: int) -> bytes:
             files = [{"key": key, "content": base64.b64encode(os.urandom(size)).decode()} for key in keys[start : start + BATCH_FILES]]
             headers = {**self._authorization, "Content-Type": "application/json"}
-            return Request(self.port, "POST", f"/storage/volumes/{BUCKET}/batch", headers, json.dumps({"files": files})).send()
+            return replace(self.rest("POST", f"/storage/volumes/{BUCKET}/batch"), headers=headers, body=json.dumps({"files": files})).send()
 
         with ThreadPoolExecutor(4) as threads:
             return all(threads.map(store, range(0, len(keys), BATCH_FILES)))
@@ -55,7 +58,7 @@ class ObjectsAndKeys(S3Store):
     def get(self, api: Api, key: str) -> Request:
         if api is Api.OBJECTS:
             return super().get(api, key)
-        return Request(self.port, "GET", f"/kv/{BUCKET}/{key}", self._authorization)
+        return self.rest("GET", f"/kv/{BUCKET}/{key}")
 
 
 class Moorage(ObjectsAndKeys):
@@ -85,7 +88,7 @@ class Moorage(ObjectsAndKeys):
 
     def start(self) -> None:
         options = ("--nodes", str(self._nodes), "--port-base", str(self.port), "--volume", BUCKET, *self.up_options)
-        self.run(self._launcher, "up", *options)
+        self.run(self._launcher, "up", *options, *(["--tls"] if self.https else []))
         self.connect(self.port + S3_PORT_OFFSET, *self.create_user(), create_bucket=False)
         self.pids = {file.stem: int(file.read_text().split()[0]) for file in sorted(self._data.glob("run/*.pid"))}
 
@@ -111,7 +114,7 @@ class Moorage(ObjectsAndKeys):
 
     def _cache_metrics(self) -> dict[str, float]:
         """Returns the API server's metrics moorage_cache_*, without that prefix. Those that it lacks are 0."""
-        text = Request(self.port, "GET", "/storage/metrics", self._authorization).send().decode()
+        text = self.rest("GET", "/storage/metrics").send().decode()
         metrics: dict[str, float] = defaultdict(float)
         for name, value in re.findall(r"^moorage_cache_(\w+).* (\S+)$", text, re.MULTILINE):
             metrics[name] += float(value)

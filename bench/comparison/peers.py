@@ -10,7 +10,7 @@ import secrets
 import ssl
 from pathlib import Path
 
-from .request import HOST, REGION, TIMEOUT_SECONDS, Request
+from .request import HOST, REGION, TIMEOUT_SECONDS, Request, url
 from .rows import HUGE_SET, Api, Operation, Row
 from .store import BUCKET, S3Store, Store, find_program
 
@@ -23,9 +23,20 @@ class Peer(Store):
     def __init__(self, directory: Path, port: int, tools: Path | None) -> None:
         super().__init__(directory, port)
         self.program = find_program(self.program_name, tools)
+        self._tools = tools
 
     def address(self, offset: int) -> str:
         return f"{HOST}:{self.port + offset}"
+
+    def certificate(self) -> tuple[Path, Path]:
+        """Returns the files of a certificate and of its key, under the names that MinIO needs. The curve is that of Moorage's operator."""
+        certificate, key = self.directory / "tls" / "public.crt", self.directory / "tls" / "private.key"
+        if not certificate.exists():
+            certificate.parent.mkdir()
+            options = ["-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
+            names = ["-subj", "/CN=bench", "-addext", f"subjectAltName=IP:{HOST}"]
+            self.run(find_program("openssl", self._tools), "req", *options, *names, "-keyout", str(key), "-out", str(certificate))
+        return certificate, key
 
 
 class SeaweedFs(Peer, S3Store):
@@ -33,7 +44,7 @@ class SeaweedFs(Peer, S3Store):
     program_name = "weed"
     # Version 4.18 syncs only for the filer's own HTTP API, and only the first copy: weed/topology/store_replicate.go.
     durability = (
-        "master, 3 volume servers, filer and S3 gateway, without TLS. "
+        "master, 3 volume servers, filer and S3 gateway, without TLS between them. "
         "Three copies of the bytes, one of the names; none is synced, as its S3 gateway cannot ask for that"
     )
 
@@ -56,7 +67,11 @@ class SeaweedFs(Peer, S3Store):
         # A new master waits some seconds before it completes volumes, and fails concurrent puts meanwhile.
         self.retry(lambda: self._ask(0, f"/vol/grow?collection={BUCKET}&count=3"))
         filer = f"-filer={self.address(1)}.{self.port + 51}"
-        self._spawn("s3", 2, filer, "-config=s3.json", "-port.iceberg=0", "-localSocket=s3.sock")
+        options = ["-config=s3.json", "-port.iceberg=0", "-localSocket=s3.sock"]
+        if self.https:
+            certificate, key = self.certificate()
+            options += [f"-cert.file={certificate}", f"-key.file={key}"]
+        self._spawn("s3", 2, filer, *options)
         self.connect(self.port + 2, access_key, secret_key, create_bucket=True)
 
     def place(self, keys: list[str], size: int) -> bool:
@@ -90,20 +105,12 @@ class SeaweedFs(Peer, S3Store):
 
 class SeaweedFsWithTls(SeaweedFs):
     name = "SeaweedFS with TLS"
-    durability = SeaweedFs.durability.replace("without TLS", "with TLS between them")
-
-    def __init__(self, directory: Path, port: int, tools: Path | None) -> None:
-        super().__init__(directory, port, tools)
-        self._openssl = find_program("openssl", tools)
-        self._certificate = directory / "tls.crt"
-        self._key = directory / "tls.key"
+    durability = SeaweedFs.durability.replace("without TLS", "with TLS")
 
     def start(self) -> None:
-        options = ["-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2"]
-        names = ["-subj", "/CN=bench", "-addext", f"subjectAltName=IP:{HOST}"]
-        self.run(self._openssl, "req", *options, *names, "-keyout", str(self._key), "-out", str(self._certificate))
-        authority = f'ca = "{self._certificate}"\n'
-        identity = f'cert = "{self._certificate}"\nkey = "{self._key}"\n'
+        certificate, key = self.certificate()
+        authority = f'ca = "{certificate}"\n'
+        identity = f'cert = "{certificate}"\nkey = "{key}"\n'
         servers = ("master", "volume", "filer")
         sections = [f"[grpc]\n{authority}", f"[https.client]\nenabled = true\n{identity}{authority}"]
         sections += [f"[grpc.{role}]\n{identity}" for role in (*servers, "s3", "client")]
@@ -115,8 +122,9 @@ class SeaweedFsWithTls(SeaweedFs):
         self._ask(10, "/status")
 
     def _ask(self, offset: int, target: str) -> None:
-        trust = ssl.create_default_context(cafile=self._certificate)
-        trust.load_cert_chain(self._certificate, self._key)
+        certificate, key = self.certificate()
+        trust = ssl.create_default_context(cafile=certificate)
+        trust.load_cert_chain(certificate, key)
         connection = http.client.HTTPSConnection(HOST, self.port + offset, timeout=TIMEOUT_SECONDS, context=trust)
         try:
             connection.request("GET", target)
@@ -156,7 +164,8 @@ class Minio(Peer, S3Store):
             "MINIO_CALLHOME_ENABLE": "off",
         }
         drives = f"{self.directory}/{self.drives}"
-        self.spawn("minio", self.program, "server", "--quiet", "--address", self.address(0), drives)
+        tls = ["--certs-dir", str(self.certificate()[0].parent)] if self.https else []
+        self.spawn("minio", self.program, "server", "--quiet", *tls, "--address", self.address(0), drives)
         self.connect(self.port, access_key, secret_key, create_bucket=True)
 
     def place(self, keys: list[str], size: int) -> bool:
@@ -223,7 +232,7 @@ class Etcd(Peer):
     name = "etcd"
     program_name = "etcd"
     durability = (
-        "3 members without TLS or credentials, asked through the leader's JSON gateway. "
+        "3 members without TLS between them or credentials, asked through the leader's JSON gateway. "
         "Three copies; a majority has synced before the answer"
     )
     _leader: int
@@ -233,8 +242,12 @@ class Etcd(Peer):
 
     def start(self) -> None:
         cluster = ",".join(f"etcd-{i}=http://{self.address(10 + i)}" for i in MEMBERS)
+        tls = []
+        if self.https:
+            certificate, key = self.certificate()
+            tls = [f"--cert-file={certificate}", f"--key-file={key}"]
         for i in MEMBERS:
-            client, peer = f"http://{self.address(i)}", f"http://{self.address(10 + i)}"
+            client, peer = url(self.port + i, https=self.https), f"http://{self.address(10 + i)}"
             self.spawn(
                 f"etcd-{i}",
                 self.program,
@@ -244,13 +257,14 @@ class Etcd(Peer):
                 f"--advertise-client-urls={client}",
                 f"--listen-peer-urls={peer}",
                 f"--initial-advertise-peer-urls={peer}",
+                *tls,
             )
         self._leader = self.retry(self._find_leader)
         self.retry(self.put(Api.KEYS, "ready", 1).send)
 
     def _find_leader(self) -> int:
         for i in MEMBERS:
-            status = json.loads(Request(self.port + i, "POST", "/v3/maintenance/status", body="{}").send())
+            status = json.loads(Request(self.port + i, "POST", "/v3/maintenance/status", body="{}", https=self.https).send())
             if status.get("leader") == status["header"]["member_id"]:
                 return self.port + i
         raise OSError("no member is the leader")
@@ -270,13 +284,13 @@ class Etcd(Peer):
 
     def _call(self, method: str, **fields: bytes) -> Request:
         body = json.dumps({name: base64.b64encode(value).decode() for name, value in fields.items()})
-        return Request(self._leader, "POST", f"/v3/kv/{method}", body=body)
+        return Request(self._leader, "POST", f"/v3/kv/{method}", body=body, https=self.https)
 
 
 class Nginx(Peer):
     name = "nginx"
     program_name = "nginx"
-    durability = "one process that only reads: static files by `sendfile`, without credentials or checksums"
+    durability = "one process that only reads: static files, without credentials or checksums"
     copies = 1
 
     def version(self) -> str:
@@ -288,13 +302,17 @@ class Nginx(Peer):
         temporary = " ".join(f"{kind}_temp_path {self.directory}/{kind};" for kind in kinds)
         config = self.directory / "nginx.conf"
         account = f"{pwd.getpwuid(os.getuid()).pw_name} {grp.getgrgid(os.getgid()).gr_name}"
+        listen = f"listen {self.address(0)};"
+        if self.https:
+            certificate, key = self.certificate()
+            listen = f"listen {self.address(0)} ssl; ssl_protocols TLSv1.3; ssl_certificate {certificate}; ssl_certificate_key {key};"
         # wrk has one thread, which a second process of nginx would not make faster.
         config.write_text(f"""
             user {account}; daemon off; master_process off; pid {self.directory}/nginx.pid; error_log stderr;
             events {{ worker_connections 1024; }}
             http {{
                 access_log off; sendfile on; tcp_nopush on; keepalive_requests 100000000; {temporary}
-                server {{ listen {self.address(0)}; root {self.directory}/files; }}
+                server {{ {listen} root {self.directory}/files; }}
             }}
         """)
         self.spawn("nginx", self.program, "-e", "stderr", "-c", str(config))
@@ -312,7 +330,7 @@ class Nginx(Peer):
         return True
 
     def get(self, api: Api, key: str) -> Request:
-        return Request(self.port, "GET", f"/{key}")
+        return Request(self.port, "GET", f"/{key}", https=self.https)
 
 
 PEERS: dict[str, type[Peer]] = {

@@ -32,7 +32,7 @@ class Report:
         memories = ["memory then", "after the rows", *([f"{plan.idle_seconds:g} s later"] if plan.idle_seconds else [])]
         longer = "".join(f", {row.least_seconds:g} s for {row.name}" for row in plan.rows if row.least_seconds > plan.seconds)
         parts = [
-            f"{cores} cores; turns of {plan.seconds:g} s{longer}. Cold is the first turn; warm is the median of {plan.turns}.",
+            f"{cores} cores; {'HTTPS' if self._stores[0].https else 'plain HTTP'}; turns of {plan.seconds:g} s{longer}. Cold is the first turn; warm is the median of {plan.turns}.",
             _table(["store", "version", "ready after", *memories, "what it does"], self._descriptions()),
         ]
         if others:

@@ -3,6 +3,7 @@
 import hashlib
 import hmac
 import http.client
+import ssl
 import time
 from dataclasses import dataclass, field
 from urllib.parse import quote
@@ -10,6 +11,14 @@ from urllib.parse import quote
 HOST = "127.0.0.1"
 REGION = "us-east-1"
 TIMEOUT_SECONDS = 60
+# The run has started each server itself, on loopback. Like wrk, these requests accept any certificate.
+_TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+_TLS.check_hostname = False
+_TLS.verify_mode = ssl.CERT_NONE
+
+
+def url(port: int, *, https: bool) -> str:
+    return f"{'https' if https else 'http'}://{HOST}:{port}"
 
 
 @dataclass(frozen=True)
@@ -21,6 +30,7 @@ class Request:
     body: str = ""
     # Length of a body that the sender generates, instead of `body`.
     payload: int = 0
+    https: bool = False
 
     def text(self) -> str:
         """Returns the request as it is sent, without the payload."""
@@ -36,7 +46,11 @@ class Request:
 
     def exchange(self) -> tuple[bytes, http.client.HTTPMessage]:
         """As `send`, but also returns the headers of the answer."""
-        connection = http.client.HTTPConnection(HOST, self.port, timeout=TIMEOUT_SECONDS)
+        connection = (
+            http.client.HTTPSConnection(HOST, self.port, timeout=TIMEOUT_SECONDS, context=_TLS)
+            if self.https
+            else http.client.HTTPConnection(HOST, self.port, timeout=TIMEOUT_SECONDS)
+        )
         try:
             connection.request(self.method, self.target, self.body or bytes(self.payload) or None, self.headers)
             response = connection.getresponse()
@@ -53,8 +67,9 @@ class Request:
 class Presigner:
     """Makes requests with Signature Version 4 in the query. They are valid for a day, and do not sign the body."""
 
-    def __init__(self, port: int, access_key: str, secret_key: str) -> None:
+    def __init__(self, port: int, access_key: str, secret_key: str, *, https: bool = False) -> None:
         self._port = port
+        self._https = https
         self._time = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         self._scope = f"{self._time[:8]}/{REGION}/s3/aws4_request"
         self._key = f"AWS4{secret_key}".encode()
@@ -74,4 +89,4 @@ class Presigner:
         signed = f"AWS4-HMAC-SHA256\n{self._time}\n{self._scope}\n{digest}"
         signature = hmac.digest(self._key, signed.encode(), "sha256").hex()
         headers = {"Content-Type": "application/octet-stream"} if payload else {}
-        return Request(self._port, method, f"{path}?{query}&X-Amz-Signature={signature}", headers, payload=payload)
+        return Request(self._port, method, f"{path}?{query}&X-Amz-Signature={signature}", headers, payload=payload, https=self._https)

@@ -47,7 +47,7 @@ class Serve(ObjectsAndKeys):
 
     def start(self) -> None:
         join = ("sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', str(self._cgroup)) if self._cgroup else ()
-        self.spawn("serve", *join, self._launcher, "serve", "data")
+        self.spawn("serve", *join, self._launcher, "serve", *(["--tls"] if self.https else []), "data")
         self.connect(self.port + 1, *self._keys, create_bucket=False)
 
 
@@ -77,6 +77,9 @@ class WeedMini(Peer, S3Store):
         (self.directory / "s3.json").write_text(json.dumps({"identities": [identity]}))
         options = [f"-ip={HOST}", f"-ip.bind={HOST}", "-dir=.", "-s3.config=s3.json", "-master.telemetry=false"]
         options += ["-webdav=false", "-admin.ui=false", "-s3.port.iceberg=0"]
+        if self.https:
+            certificate, key = self.certificate()
+            options += [f"-s3.cert.file={certificate}", f"-s3.key.file={key}"]
         for offset, role in enumerate(("s3", "master", "filer", "volume", "admin")):
             options += [f"-{role}.port={self.port + offset}", f"-{role}.port.grpc={self.port + 50 + offset}"]
         self.spawn("weed", self.program, "-logtostderr", "mini", *options)

@@ -47,6 +47,8 @@ class Store(ABC):
     copies = 3
     # Whether the store compiles its code while it runs.
     needs_warmup = False
+    # Whether clients use HTTPS. It must be set before the start.
+    https = False
 
     def __init__(self, directory: Path, port: int) -> None:
         self.directory = directory
@@ -208,7 +210,7 @@ class S3Store(Store):
     _access: tuple[int, str, str]
 
     def connect(self, port: int, access_key: str, secret_key: str, *, create_bucket: bool) -> None:
-        self._signer = Presigner(port, access_key, secret_key)
+        self._signer = Presigner(port, access_key, secret_key, https=self.https)
         self._access = (port, access_key, secret_key)
         if create_bucket:
             self.retry(self._ensure_bucket)

@@ -2,6 +2,9 @@
 --
 -- At the end of its duration wrk drops the requests in flight. They would be missing from the rate, and would load the
 -- machine in the next store's turn. So delay() parks each connection when the turn is over, and reports the last.
+--
+-- wrk calls delay() when a connection is open. The turn begins a little after the first call, so that it does not
+-- include the TLS handshakes of the other connections.
 
 local ffi = require("ffi")
 ffi.cdef([[
@@ -20,7 +23,7 @@ local function now()
 end
 
 local requests, upload = {}, nil
-local connections, seconds, limit, payload, answer_bytes
+local connections, seconds, limit, payload, answer_bytes, handshake_seconds
 local began, cpu_at_begin
 local admitted, parked = 0, 0
 -- Global, because done() reads them from another Lua state.
@@ -37,7 +40,7 @@ end
 
 function init(arguments)
   connections, seconds, limit = tonumber(arguments[2]), tonumber(arguments[3]), tonumber(arguments[4])
-  payload, answer_bytes = tonumber(arguments[5]), tonumber(arguments[6])
+  payload, answer_bytes, handshake_seconds = tonumber(arguments[5]), tonumber(arguments[6]), tonumber(arguments[7])
   for text in assert(io.open(arguments[1], "rb")):read("*a"):gmatch("%Z+") do
     requests[#requests + 1] = text
   end
@@ -52,16 +55,15 @@ end
 
 -- wrk calls this before each request of a connection.
 function delay()
-  if not began then
-    began, cpu_at_begin = now(), os.clock()
-  end
-  if admitted < limit and now() - began < seconds then
+  began = began or now() + handshake_seconds
+  local since = now() - began
+  if admitted < limit and since < seconds then
     admitted = admitted + 1
-    return 0
+    return math.max(0, math.ceil(-1000 * since))
   end
   parked = parked + 1
   if parked == connections then
-    elapsed, cpu = now() - began, os.clock() - cpu_at_begin
+    elapsed, cpu = since, os.clock() - (cpu_at_begin or 0)
     print("over")
     io.stdout:flush()
   end
@@ -72,6 +74,7 @@ function request()
   local text = requests[sent % #requests + 1]
   -- wrk asks for one request before the turn, only to parse it.
   if began then
+    cpu_at_begin = cpu_at_begin or os.clock()
     sent = sent + 1
   end
   if payload == 0 then

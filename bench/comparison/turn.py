@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from . import BenchError
-from .request import HOST, REGION, TIMEOUT_SECONDS, Request
+from .request import HOST, REGION, TIMEOUT_SECONDS, Request, url
 from .store import BUCKET, Store
 
 SCRIPT = Path(__file__).with_name("turn.lua")
@@ -22,6 +22,8 @@ S3LOAD_SOURCE = Path(__file__).with_name("s3load")
 IDLE_CORES = 0.35
 IDLE_STEP_SECONDS = 0.1
 IDLE_STEPS = 15
+# Before a turn of wrk over HTTPS, the store gets this long for the handshake of each connection.
+HANDSHAKE_SECONDS = 0.005
 
 
 @dataclass(frozen=True)
@@ -60,8 +62,9 @@ def run_turn(
     file = store.directory / "requests"
     file.write_bytes("\0".join(request.text() for request in requests).encode())
     options = ["-t1", f"-c{clients}", f"-d{math.ceil(seconds) + TIMEOUT_SECONDS}", f"--timeout={TIMEOUT_SECONDS}"]
-    arguments = [str(value) for value in (file, clients, seconds, limit, requests[0].payload, answer_bytes)]
-    command = [wrk, *options, "-s", str(SCRIPT), f"http://{HOST}:{requests[0].port}", "--", *arguments]
+    handshakes = clients * HANDSHAKE_SECONDS if requests[0].https else 0
+    arguments = [str(value) for value in (file, clients, seconds, limit, requests[0].payload, answer_bytes, handshakes)]
+    command = [wrk, *options, "-s", str(SCRIPT), url(requests[0].port, https=requests[0].https), "--", *arguments]
     summary, cpu, hit_share = _measure(store, lambda: _run_wrk(command), settle=settle, writes=requests[0].method != "GET")
 
     *numbers, first_wrong = summary.split("\t")
@@ -92,7 +95,7 @@ def build_s3load(tools: Path | None, directory: Path) -> str:
 def run_s3load_turn(s3load: str, store: Store, flags: dict[str, str | int], *, writes: bool) -> Turn:
     """As `run_turn`, but through minio-go. s3load/main.go describes the flags."""
     port, access_key, secret_key = store.s3_access()
-    flags = {"endpoint": f"{HOST}:{port}", "region": REGION, "bucket": BUCKET, "timeout": f"{TIMEOUT_SECONDS}s", **flags}
+    flags = {"endpoint": f"{HOST}:{port}", "https": store.https, "region": REGION, "bucket": BUCKET, "timeout": f"{TIMEOUT_SECONDS}s", **flags}
     command = [s3load, *(f"-{name}={value}" for name, value in flags.items())]
     environment = {"AWS_ACCESS_KEY_ID": access_key, "AWS_SECRET_ACCESS_KEY": secret_key}
     printed, cpu, hit_share = _measure(store, lambda: _run(command, environment), settle=True, writes=writes)

@@ -24,6 +24,7 @@ import (
 var (
 	load     = flag.String("load", "", "mixed or list-all")
 	endpoint = flag.String("endpoint", "", "host and port of the store")
+	https    = flag.Bool("https", false, "use HTTPS, and accept any certificate")
 	region   = flag.String("region", "", "region of the signatures")
 	bucket   = flag.String("bucket", "", "bucket of the objects")
 	prefix   = flag.String("prefix", "", "start of each key")
@@ -77,14 +78,18 @@ func main() {
 }
 
 func connect() (*minio.Client, error) {
-	transport, err := minio.DefaultTransport(false)
+	transport, err := minio.DefaultTransport(*https)
 	if err != nil {
 		return nil, err
+	}
+	if *https {
+		transport.TLSClientConfig.InsecureSkipVerify = true
 	}
 	transport.MaxIdleConnsPerHost = *clients
 	transport.ResponseHeaderTimeout = *timeout
 	return minio.New(*endpoint, &minio.Options{
 		Creds:     credentials.NewEnvAWS(),
+		Secure:    *https,
 		Region:    *region,
 		Transport: transport,
 		// This is the number of attempts. A second one would hide a failure.
