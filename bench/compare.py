@@ -6,6 +6,7 @@ Needs Linux and Python 3.15. docs/development/measure-speed.md describes the met
 """
 
 import argparse
+import fnmatch
 import os
 import re
 import shutil
@@ -16,14 +17,15 @@ from collections.abc import Callable, Collection
 from pathlib import Path
 
 from comparison import BenchError
+from comparison.map import SHORT_MAP, map_rows
 from comparison.moorage import Moorage
 from comparison.peers import PEERS
 from comparison.report import Report
-from comparison.rows import GIB, KIB, MIB, ROWS, Amounts, size_text
+from comparison.rows import GIB, KIB, MIB, ROWS, Amounts, Row, size_text
 from comparison.schedule import COLD, WARM, Plan, Run
 from comparison.single import SINGLE_PEERS, Serve
 from comparison.store import PORTS_PER_STORE, Store, find_program
-from comparison.turn import build_s3load
+from comparison.turn import build_s3load, wrk_can_upload
 
 CHECKOUT = Path(__file__).resolve().parent.parent
 CLUSTERS = ("moorage", *PEERS)
@@ -31,15 +33,22 @@ STORES = (*CLUSTERS, "serve", *SINGLE_PEERS)
 # Free space beside the content: for logs, indexes, and the reserve of Moorage's nodes.
 SPARE_BYTES = 4 * GIB
 ENDINGS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+MAP_DEFAULTS = {"stores": "moorage,seaweedfs,minio,serve,minio-1", "phases": WARM, "seconds": 0.5, "turn_bytes": "32MiB", "large_set": "512MiB"}
+# The defaults that --map and --first-minute change.
+PRESETS: dict[str, dict[str, object]] = {
+    "full": {**MAP_DEFAULTS, "warmup": 60, "rows": ",".join(row.name for row in map_rows(0))},
+    "short": {**MAP_DEFAULTS, "warmup": 18, "rows": SHORT_MAP},
+    "first-minute": {"rows": "mixed-64k-first", "phases": COLD, "seconds": 60, "warmup": 0, "turn_bytes": "8GiB"},
+}
 
 
 def names(known: Collection[str]) -> Callable[[str], list[str]]:
     def parse(text: str) -> list[str]:
         chosen = [name.strip().lower() for name in text.split(",")]
         for name in chosen:
-            if name not in known:
+            if not fnmatch.filter(known, name):
                 raise argparse.ArgumentTypeError(f"{name!r} is unknown; choose from {', '.join(known)}")
-        return [name for name in known if name in chosen]
+        return [name for name in known if any(fnmatch.fnmatchcase(name, pattern) for pattern in chosen)]
 
     return parse
 
@@ -79,17 +88,25 @@ def launcher(text: str) -> Path:
     raise argparse.ArgumentTypeError(f"{text!r} is neither the command moorage nor a directory that has it")
 
 
+def all_rows(seed: int) -> list[Row]:
+    return [*ROWS, *(row for row in map_rows(seed) if row not in ROWS)]
+
+
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     add = parser.add_argument
-    rows = [row.name for row in ROWS]
+    rows = [row.name for row in all_rows(0)]
     usual = [row.name for row in ROWS if row.by_default]
-    rare = " and ".join(name for name in rows if name not in usual)
+    rare = ", ".join(row.name for row in ROWS if not row.by_default)
+    mode = parser.add_mutually_exclusive_group().add_argument
+    mode("--map", nargs="?", const="full", choices=("full", "short"), help="run the rows of the map with short turns, and rank them")
+    mode("--first-minute", action="store_true", help="run the mix of 64 KiB for 60 s after each of --turns new starts, one store at a time")
+    add("--seed", type=number(int, 0, 1 << 32), help="draws the sizes of the map's rows (default: 1)")
     add("--tools", type=Path, metavar="DIR", help="has wrk and the other stores in bin/ (default: the PATH has them)")
     add("--stores", type=names(STORES), help=f"of {', '.join(STORES)} (default: the clusters; moorage with --other*)")
     add("--plain-http", action="store_true", help="clients use HTTP instead of HTTPS; garage is measured only with this")
     add("--cgroup", type=Path, metavar="DIR", help="control group for serve, such as one with a memory limit")
-    add("--rows", type=names(rows), default=usual, help=f"of {', '.join(rows)} (default: all but {rare})")
+    add("--rows", type=names(rows), default=usual, help=f"names or patterns, of {', '.join(rows)} (default: all but {rare} and the map's own)")
     add("--phases", type=names((COLD, WARM)), default="cold,warm", help="(default: %(default)s)")
     add("--seconds", type=number(float, 0.1, 600), default=2, help="length of a turn, unless its row needs more (default: %(default)s)")
     add("--turns", type=number(int, 1, 100), default=3, help="warm turns of each row (default: %(default)s)")
@@ -108,6 +125,14 @@ def parse_options() -> argparse.Namespace:
     add("--directory", type=Path, metavar="DIR", help="holds the data during the run (default: the temporary one)")
     add("--port-base", type=number(int, 1024, 32000), default=26000, help="100 for each store (default: %(default)s)")
     options = parser.parse_args()
+    parser.set_defaults(**PRESETS.get("first-minute" if options.first_minute else options.map, {}))
+    options = parser.parse_args()
+    if options.first_minute and (options.phases != [COLD] or options.warmup or options.idle):
+        parser.error("--first-minute has only cold turns; remove --phases, --warmup and --idle")
+    if options.seed is not None and not any("-below-" in name or "-above-" in name for name in options.rows):
+        parser.error("--seed draws the sizes of the rows *-below-* and *-above-*, and none of them is chosen")
+    if options.seed is None:
+        options.seed = 1
     if options.other_env and not options.other:
         options.other = options.moorage
     clusters = [name for name in CLUSTERS if name != "garage" or options.plain_http]
@@ -155,8 +180,9 @@ def choose_stores(options: argparse.Namespace, plan: Plan, work: Path) -> list[S
     return stores
 
 
-def require_room(plan: Plan, stores: list[Store], work: Path) -> None:
-    needed, free = sum(map(plan.most_bytes, stores)) + SPARE_BYTES, shutil.disk_usage(work).free
+def require_room(plan: Plan, stores: list[Store], work: Path, *, alone: bool) -> None:
+    each = [plan.most_bytes(store) for store in stores]
+    needed, free = (max(each) if alone else sum(each)) + SPARE_BYTES, shutil.disk_usage(work).free
     if needed > free:
         raise BenchError(
             f"the run may need {size_text(needed)} in {work.parent}, which has {size_text(free)} free; "
@@ -177,22 +203,29 @@ def stop(stores: list[Store]) -> None:
 
 
 def compare(options: argparse.Namespace, work: Path) -> int:
-    rows = [row for row in ROWS if row.name in options.rows]
+    known = all_rows(options.seed)
+    chosen = [row for row in known if row.name in options.rows]
+    rows = [row for row in known if row in chosen or any(each.is_divided_by(row) for each in chosen)]
     amounts = Amounts(options.small_set, options.large_set, options.turn_bytes)
-    plan = Plan(rows, amounts, options.phases, options.seconds, options.turns, options.warmup, options.idle)
+    plan = Plan(rows, amounts, options.phases, options.seconds, options.turns, options.warmup, options.idle, bool(options.map))
     stores = choose_stores(options, plan, work)
     wrk = find_program("wrk", options.tools)
-    require_room(plan, stores, work)
-    needs_s3load = any(row.needs_s3load and plan.measures(store, row) for row in rows for store in stores)
+    require_room(plan, stores, work, alone=options.first_minute)
+    needs_s3load = any(
+        plan.measures(store, row) and (row.needs_s3load or not wrk_can_upload(store, row.size)) for row in rows for store in stores
+    )
     run = Run(plan, stores, wrk, build_s3load(options.tools, work) if needs_s3load else None)
     try:
-        run.execute()
+        if options.first_minute:
+            run.execute_alone()
+        else:
+            run.execute()
     except (BenchError, OSError) as error:
         run.results.failures.append(str(error))
     finally:
         stop(stores)
     report = Report(plan, stores, run.results)
-    print(report.markdown(options.by_process))
+    print(report.markdown(options.by_process, options.seed if options.map else None))
     if options.plot and not run.results.failures:
         options.plot.write_text(report.plot(), encoding="utf-8")
     return 1 if run.results.failures else 0

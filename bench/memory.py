@@ -30,6 +30,7 @@ from pathlib import Path
 
 from compare import CHECKOUT, launcher, names, number
 from comparison import BenchError
+from comparison.clients import unmount
 from comparison.crowd import VOLUMES, Crowd, Target
 from comparison.events import CrowdWithEvents
 from comparison.moorage import ObjectsAndKeys
@@ -38,7 +39,6 @@ from comparison.request import HOST, Request
 from comparison.rows import KIB, MIB, Api
 from comparison.single import Serve
 from comparison.store import BUCKET
-from mounts import unmount
 
 SIZES = (8 * MIB, MIB, 60 * KIB, 4 * KIB)
 CONTENT = memoryview(os.urandom(max(SIZES) + MIB))

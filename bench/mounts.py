@@ -12,7 +12,6 @@ import http.client
 import os
 import signal
 import statistics
-import subprocess
 import sys
 import tempfile
 import time
@@ -21,6 +20,7 @@ from pathlib import Path
 
 from compare import CHECKOUT, ENDINGS, launcher, names, number, size
 from comparison import BenchError
+from comparison.clients import unmount
 from comparison.file_rows import ROWS, Tree, Work, settle
 from comparison.moorage import Moorage
 from comparison.peers import Minio, SeaweedFs
@@ -57,11 +57,6 @@ def transfer(store: Moorage, row: str, work: Work) -> float:
     with ThreadPoolExecutor(jobs) as threads:
         list(threads.map(send, range(jobs)))
     return work.file_bytes / MIB / (time.monotonic() - start)
-
-
-def unmount(path: Path) -> None:
-    for how in ("-cf", "-cl"):
-        subprocess.run(["umount", how, path], capture_output=True, check=False)
 
 
 class Bench:

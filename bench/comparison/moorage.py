@@ -15,6 +15,8 @@ from .store import BUCKET, NO_METADATA, S3Store
 
 S3_PORT_OFFSET = 70
 BATCH_FILES = 256
+# The paths of the entries for the APIs other than S3 that wrk can use.
+REST_PATHS = {Api.KEYS: f"/kv/{BUCKET}", Api.REST: f"/storage/volumes/{BUCKET}/files"}
 # These would direct the commands to another cluster.
 FOREIGN_VARIABLES = ("MOORAGE_API", "MOORAGE_CREDENTIALS", "MOORAGE_CA_FILE")
 # By default, the launcher would make its class archives during the measurement.
@@ -26,6 +28,11 @@ class ObjectsAndKeys(S3Store):
 
     needs_warmup = True
     _authorization: dict[str, str]
+    _launcher: str
+
+    def command_line(self, *arguments: str) -> list[str]:
+        """Returns a `moorage` command that acts on this store."""
+        return [self._launcher, f"--data={self.directory / 'data'}", *arguments]
 
     def connect(self, port: int, access_key: str, secret_key: str, *, create_bucket: bool) -> None:
         basic = base64.b64encode(f"{access_key}:{secret_key}".encode()).decode()
@@ -36,12 +43,12 @@ class ObjectsAndKeys(S3Store):
         return Request(self.port, method, target, self._authorization, payload=payload, https=self.https)
 
     def supports(self, row: Row) -> bool:
-        return True
+        return row.api is not Api.MOUNT or os.access("/dev/fuse", os.W_OK)
 
     def put(self, api: Api, key: str, size: int) -> Request:
-        if api is Api.OBJECTS:
+        if api not in REST_PATHS:
             return super().put(api, key, size)
-        return self.rest("PUT", f"/kv/{BUCKET}/{key}", size)
+        return self.rest("PUT", f"{REST_PATHS[api]}/{key}", size)
 
     def place(self, keys: list[str], size: int) -> bool:
         if len(keys) < HUGE_SET:
@@ -56,9 +63,9 @@ class ObjectsAndKeys(S3Store):
             return all(threads.map(store, range(0, len(keys), BATCH_FILES)))
 
     def get(self, api: Api, key: str) -> Request:
-        if api is Api.OBJECTS:
+        if api not in REST_PATHS:
             return super().get(api, key)
-        return self.rest("GET", f"/kv/{BUCKET}/{key}")
+        return self.rest("GET", f"{REST_PATHS[api]}/{key}")
 
 
 class Moorage(ObjectsAndKeys):
@@ -94,7 +101,7 @@ class Moorage(ObjectsAndKeys):
 
     def create_user(self) -> tuple[str, str]:
         """Returns the access key and the secret with which the requests are sent."""
-        return self.create_user_with("--grant", f"{BUCKET}:Admin", "--cluster-role", "Metrics")
+        return self.create_user_with("--grant", "*:Admin", "--cluster-role", "Metrics")
 
     def create_user_with(self, *rights: str) -> tuple[str, str]:
         printed = self.run(self._launcher, "user", "create", "bench", *rights)

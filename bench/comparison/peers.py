@@ -12,7 +12,7 @@ from pathlib import Path
 
 from .request import HOST, REGION, TIMEOUT_SECONDS, Request, url
 from .rows import HUGE_SET, Api, Operation, Row
-from .store import BUCKET, S3Store, Store, find_program
+from .store import BUCKET, S3Store, Store, Topology, find_program
 
 MEMBERS = range(3)
 
@@ -157,6 +157,8 @@ class Minio(Peer, S3Store):
             "MINIO_ROOT_USER": access_key,
             "MINIO_ROOT_PASSWORD": secret_key,
             "MINIO_STORAGE_CLASS_STANDARD": self.storage_class,
+            # SSE-S3 needs this key. It does not encrypt other objects.
+            "MINIO_KMS_SECRET_KEY": f"bench:{base64.b64encode(secrets.token_bytes(32)).decode()}",
             # Lets drives be directories of the root file system.
             "MINIO_CI_CD": "1",
             "MINIO_BROWSER": "off",
@@ -220,6 +222,9 @@ class Garage(Peer, S3Store):
         self._command("bucket", "create", BUCKET)
         self._command("bucket", "allow", "--read", "--write", "--key", access_key, BUCKET)
         self.connect(self.port, access_key, secret_key, create_bucket=False)
+
+    def supports(self, row: Row) -> bool:
+        return row.api is Api.OBJECTS
 
     def _config(self, member: int) -> Path:
         return self.directory / f"garage{member}.toml"
@@ -292,6 +297,7 @@ class Nginx(Peer):
     program_name = "nginx"
     durability = "one process that only reads: static files, without credentials or checksums"
     copies = 1
+    topology = Topology.READ_ONLY
 
     def version(self) -> str:
         return self.version_from(r"nginx/(\S+)", self.program, "-v")

@@ -8,13 +8,14 @@ from pathlib import Path
 from .moorage import AWAIT_ARCHIVES, FOREIGN_VARIABLES, ObjectsAndKeys
 from .peers import Minio, Peer
 from .request import HOST
-from .store import BUCKET, NO_METADATA, S3Store, has_only_loopback
+from .store import BUCKET, NO_METADATA, S3Store, Topology, has_only_loopback
 
 
 class Serve(ObjectsAndKeys):
     name = "serve"
     durability = "`moorage serve`: one process. One copy, synced before the answer"
     copies = 1
+    topology = Topology.ONE_COPY
 
     def __init__(
         self, directory: Path, port: int, launcher: Path, variables: dict[str, str], cgroup: Path | None = None
@@ -55,6 +56,7 @@ class SingleMinio(Minio):
     name = "MinIO, one drive"
     durability = "one process with one directory. One copy, synced"
     copies = 1
+    topology = Topology.ONE_COPY
     drives = "drive"
     storage_class = "EC:0"
 
@@ -64,6 +66,7 @@ class WeedMini(Peer, S3Store):
     program_name = "weed"
     durability = "one process. One copy, not synced"
     copies = 1
+    topology = Topology.ONE_COPY
 
     def version(self) -> str:
         return self.version_from(r"\b(\d+\.\d+)\b", self.program, "version")

@@ -12,6 +12,8 @@ import sys
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable
+from dataclasses import replace
+from enum import Enum, auto
 from pathlib import Path
 from typing import TypeVar
 from urllib.parse import quote
@@ -21,10 +23,23 @@ from .request import HOST, Presigner, Request
 from .rows import MAX_SMALL_SET, Api, Row
 
 PORTS_PER_STORE = 100
-BUCKET = "bench"
+BUCKET = Api.OBJECTS.bucket
 START_SECONDS = 300
 # Cloud SDKs otherwise ask the machine's metadata service for credentials.
 NO_METADATA = {"AWS_EC2_METADATA_DISABLED": "true", "NO_GCE_CHECK": "true"}
+# For a bucket of each kind: the subresource that configures it, that resource's document, and the header that its objects then have.
+BUCKET_SETTINGS = {
+    Api.VERSIONED: ("versioning", "<VersioningConfiguration {}><Status>Enabled</Status></VersioningConfiguration>", "x-amz-version-id"),
+    Api.ENCRYPTED: (
+        "encryption",
+        (
+            "<ServerSideEncryptionConfiguration {}><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm>"
+            "</ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>"
+        ),
+        "x-amz-server-side-encryption",
+    ),
+}
+S3_NAMESPACE = 'xmlns="http://s3.amazonaws.com/doc/2006-03-01/"'
 
 T = TypeVar("T")
 
@@ -37,6 +52,14 @@ def find_program(name: str, tools: Path | None) -> str:
     return os.path.abspath(found)
 
 
+class Topology(Enum):
+    """The map compares Moorage only with the peers that have the same topology."""
+
+    REDUNDANT = auto()
+    ONE_COPY = auto()
+    READ_ONLY = auto()
+
+
 class Store(ABC):
     """A store with a directory and a range of ports of its own."""
 
@@ -45,6 +68,7 @@ class Store(ABC):
     durability: str
     # Bytes on disk for each byte that is written.
     copies = 3
+    topology = Topology.REDUNDANT
     # Whether the store compiles its code while it runs.
     needs_warmup = False
     # Whether clients use HTTPS. It must be set before the start.
@@ -73,8 +97,12 @@ class Store(ABC):
     def put(self, api: Api, key: str, size: int) -> Request:
         raise NotImplementedError
 
-    def listing(self, prefix: str) -> Request:
+    def listing(self, prefix: str, *, delimited: bool) -> Request:
         raise NotImplementedError
+
+    def prepare(self, api: Api) -> None:
+        """Creates what the rows of this API need. It is called once, before the first of them."""
+        return
 
     def s3_access(self) -> tuple[int, str, str]:
         """Returns the port, the access key and the secret key for an S3 library."""
@@ -223,21 +251,36 @@ class S3Store(Store):
             self._signer.request("PUT", f"/{BUCKET}").send()
 
     def supports(self, row: Row) -> bool:
-        return row.api is Api.OBJECTS
+        return row.api is Api.OBJECTS or row.api in BUCKET_SETTINGS
+
+    def prepare(self, api: Api) -> None:
+        if api not in BUCKET_SETTINGS:
+            return
+        subresource, document, header = BUCKET_SETTINGS[api]
+        self._signer.request("PUT", f"/{api.bucket}").send()
+        replace(self._signer.request("PUT", f"/{api.bucket}", f"{subresource}="), body=document.format(S3_NAMESPACE)).send()
+
+        def require_effect() -> None:
+            self.put(api, "ready", 1).send()
+            if self.get(api, "ready").exchange()[1].get(header, "null") == "null":
+                raise OSError(f"an object in the bucket {api.bucket} has no {header}")
+
+        self.retry(require_effect)
 
     def put(self, api: Api, key: str, size: int) -> Request:
-        return self._signer.request("PUT", f"/{BUCKET}/{key}", payload=size)
+        return self._signer.request("PUT", f"/{api.bucket}/{key}", payload=size)
 
     def get(self, api: Api, key: str) -> Request:
-        return self._signer.request("GET", f"/{BUCKET}/{key}")
+        return self._signer.request("GET", f"/{api.bucket}/{key}")
 
     def encrypted_copy(self, source: str, key: str) -> Request:
         """A server cannot share the bytes of a plain source with such a copy."""
         options = f"x-amz-copy-source={quote(f'{BUCKET}/{source}', safe='')}&x-amz-server-side-encryption=AES256"
         return self._signer.request("PUT", f"/{BUCKET}/{key}", options)
 
-    def listing(self, prefix: str) -> Request:
-        return self._signer.request("GET", f"/{BUCKET}", f"list-type=2&max-keys={MAX_SMALL_SET}&prefix={prefix}%2F")
+    def listing(self, prefix: str, *, delimited: bool) -> Request:
+        delimiter = "delimiter=%2F&" if delimited else ""
+        return self._signer.request("GET", f"/{BUCKET}", f"{delimiter}list-type=2&max-keys={MAX_SMALL_SET}&prefix={prefix}%2F")
 
     def s3_access(self) -> tuple[int, str, str]:
         return self._access

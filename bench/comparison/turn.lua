@@ -23,14 +23,14 @@ local function now()
 end
 
 local requests, upload = {}, nil
-local connections, seconds, limit, payload, answer_bytes, handshake_seconds
+local connections, seconds, limit, payload, answer_bytes, handshake_seconds, is_range
 local began, cpu_at_begin
 local admitted, parked = 0, 0
 -- Global, because done() reads them from another Lua state.
 sent, elapsed, cpu, wrong, first_wrong = 0, 0, 0, 0, ""
 
 local function check(status, _, body)
-  if status < 200 or status > 299 or #body < answer_bytes then
+  if status < 200 or status > 299 or #body < answer_bytes or is_range and (status ~= 206 or #body > answer_bytes) then
     wrong = wrong + 1
     if wrong == 1 then
       first_wrong = ("HTTP %d with %d bytes: %s"):format(status, #body, (body:sub(1, 300):gsub("[^ -~]", " ")))
@@ -44,6 +44,7 @@ function init(arguments)
   for text in assert(io.open(arguments[1], "rb")):read("*a"):gmatch("%Z+") do
     requests[#requests + 1] = text
   end
+  is_range = requests[1]:find("\r\nRange: ", 1, true)
   if payload > 0 then
     upload = requests[1] .. assert(io.open("/dev/urandom", "rb")):read(payload)
   end

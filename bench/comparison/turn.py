@@ -14,6 +14,7 @@ from pathlib import Path
 
 from . import BenchError
 from .request import HOST, REGION, TIMEOUT_SECONDS, Request, url
+from .rows import KIB
 from .store import BUCKET, Store
 
 SCRIPT = Path(__file__).with_name("turn.lua")
@@ -24,6 +25,8 @@ IDLE_STEP_SECONDS = 0.1
 IDLE_STEPS = 15
 # Before a turn of wrk over HTTPS, the store gets this long for the handshake of each connection.
 HANDSHAKE_SECONDS = 0.005
+# Over TLS, wrk replaces a request that the socket does not take at once with the next one. So s3load sends longer uploads.
+MAX_WRK_TLS_PAYLOAD = 256 * KIB
 
 
 @dataclass(frozen=True)
@@ -59,13 +62,12 @@ def run_turn(
     An answer with fewer than `answer_bytes` is a failure. With `settle`, the turn also waits for the store and the disk to be idle,
     and reads the metrics of the cache.
     """
-    file = store.directory / "requests"
-    file.write_bytes("\0".join(request.text() for request in requests).encode())
+    file = _write_requests(store, requests)
     options = ["-t1", f"-c{clients}", f"-d{math.ceil(seconds) + TIMEOUT_SECONDS}", f"--timeout={TIMEOUT_SECONDS}"]
     handshakes = clients * HANDSHAKE_SECONDS if requests[0].https else 0
     arguments = [str(value) for value in (file, clients, seconds, limit, requests[0].payload, answer_bytes, handshakes)]
     command = [wrk, *options, "-s", str(SCRIPT), url(requests[0].port, https=requests[0].https), "--", *arguments]
-    summary, cpu, hit_share = _measure(store, lambda: _run_wrk(command), settle=settle, writes=requests[0].method != "GET")
+    summary, cpu, hit_share = measure(store, lambda: _run_wrk(command), settle=settle, writes=requests[0].method != "GET")
 
     *numbers, first_wrong = summary.split("\t")
     sent, answered, received, wrong, socket_errors, elapsed, client_cpu, p99_us = map(float, numbers)
@@ -79,12 +81,36 @@ def run_turn(
     return Turn(int(sent), elapsed, p99_us / 1000, cpu, client_cpu, failure, hit_share)
 
 
+def wrk_can_upload(store: Store, size: int) -> bool:
+    return not store.https or size <= MAX_WRK_TLS_PAYLOAD
+
+
+def run_upload_turn(s3load: str, store: Store, requests: list[Request], clients: int, seconds: float, *, settle: bool) -> Turn:
+    """As `run_turn`, for uploads over HTTPS that wrk cannot send. Each request is sent at most once."""
+    flags: dict[str, str | int] = {
+        "load": "upload",
+        "endpoint": f"{HOST}:{requests[0].port}",
+        "requests": str(_write_requests(store, requests)),
+        "objects": len(requests),
+        "size": requests[0].payload,
+        "clients": clients,
+        "length": f"{seconds:g}s",
+    }
+    return run_s3load_turn(s3load, store, flags, writes=True, settle=settle)
+
+
+def _write_requests(store: Store, requests: list[Request]) -> Path:
+    file = store.directory / "requests"
+    file.write_bytes("\0".join(request.text() for request in requests).encode())
+    return file
+
+
 def build_s3load(tools: Path | None, directory: Path) -> str:
     """Builds the client that uses minio-go into the directory, and returns its path."""
     go = (tools and shutil.which("go", path=tools.absolute() / "bin")) or shutil.which("go")
     if not go:
         raise BenchError(
-            "the rows mixed-* and list-* need go, which is neither in --tools nor on the PATH; "
+            "some of these rows need go, which is neither in --tools nor on the PATH; "
             "install it as docs/development/measure-speed.md says, or choose other --rows"
         )
     program = str(directory / "s3load")
@@ -92,18 +118,18 @@ def build_s3load(tools: Path | None, directory: Path) -> str:
     return program
 
 
-def run_s3load_turn(s3load: str, store: Store, flags: dict[str, str | int], *, writes: bool) -> Turn:
+def run_s3load_turn(s3load: str, store: Store, flags: dict[str, str | int], *, writes: bool, settle: bool) -> Turn:
     """As `run_turn`, but through minio-go. s3load/main.go describes the flags."""
     port, access_key, secret_key = store.s3_access()
     flags = {"endpoint": f"{HOST}:{port}", "https": store.https, "region": REGION, "bucket": BUCKET, "timeout": f"{TIMEOUT_SECONDS}s", **flags}
     command = [s3load, *(f"-{name}={value}" for name, value in flags.items())]
     environment = {"AWS_ACCESS_KEY_ID": access_key, "AWS_SECRET_ACCESS_KEY": secret_key}
-    printed, cpu, hit_share = _measure(store, lambda: _run(command, environment), settle=True, writes=writes)
+    printed, cpu, hit_share = measure(store, lambda: _run(command, environment), settle=settle, writes=writes)
     summary = json.loads(printed)
     return Turn(summary["count"], summary["seconds"], summary["p99_ms"], cpu, summary["cpu_seconds"], summary["failure"], hit_share)
 
 
-def _measure(store: Store, client: Callable[[], str], *, settle: bool, writes: bool) -> tuple[str, dict[str, float], float | None]:
+def measure(store: Store, client: Callable[[], str], *, settle: bool, writes: bool) -> tuple[str, dict[str, float], float | None]:
     """Runs a client. Returns its summary, the CPU time of each process of the store, and the hit share of the store's cache."""
     read_traffic = store.cache_traffic if settle else lambda: (0.0, 0.0)
     traffic_before = read_traffic()

@@ -1,5 +1,5 @@
 // Command s3load runs one turn of bench/compare.py through minio-go, the S3 library of MinIO's benchmark warp.
-// Over plain HTTP, that library signs each chunk of an upload.
+// Over plain HTTP, that library signs each chunk of an upload. Only the load "upload" does without the library.
 //
 // The objects exist before the turn, and their keys are the prefix and a number of eight digits.
 // AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY hold the credentials. turn.py passes the flags and reads the summary.
@@ -7,6 +7,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -22,27 +23,31 @@ import (
 )
 
 var (
-	load     = flag.String("load", "", "mixed or list-all")
+	load     = flag.String("load", "", "mixed, list-all, connect, copy, delete, multipart or upload")
 	endpoint = flag.String("endpoint", "", "host and port of the store")
 	https    = flag.Bool("https", false, "use HTTPS, and accept any certificate")
 	region   = flag.String("region", "", "region of the signatures")
 	bucket   = flag.String("bucket", "", "bucket of the objects")
 	prefix   = flag.String("prefix", "", "start of each key")
-	objects  = flag.Int("objects", 0, "number of objects that are read or listed")
+	objects  = flag.Int("objects", 0, "number of objects that are read, listed, copied or deleted")
 	size     = flag.Int("size", 0, "bytes of each object")
 	clients  = flag.Int("clients", 0, "number of concurrent operations")
 	length   = flag.Duration("length", 0, "length of the turn")
 	timeout  = flag.Duration("timeout", 0, "longest time for a request")
+	requests = flag.String("requests", "", "upload: file with the heads of the requests, separated by zero bytes")
 	spare    = flag.Int("spare", 0, "mixed: number of further objects that existed before the first turn, for DELETE")
-	earlier  = flag.Int("earlier", 0, "mixed: number of operations in earlier turns")
-	limit    = flag.Int("limit", 0, "mixed: number of operations that ends the turn early")
+	earlier  = flag.Int("earlier", 0, "what earlier turns have added to the rate")
+	limit    = flag.Int("limit", 0, "mixed, copy, multipart: number of operations that ends the turn early")
 )
 
-// An operation returns how much it adds to the rate: 1 for a request of the mix, and the number of objects for a listing.
+// An operation returns how much it adds to the rate: the number of objects for a listing or a deletion, and otherwise 1.
 type operation func() (int, error)
 
 // A workload returns the next operation of a client, or nil at the end of the turn. Calls never overlap.
 type workload func(client int, timeIsOver bool) operation
+
+// A check looks at the effect of a turn, after its time has been taken.
+type check func(ctx context.Context) error
 
 type summary struct {
 	Count      int     `json:"count"`
@@ -64,15 +69,36 @@ func main() {
 		log.Fatal(err)
 	}
 	var next workload
+	var verify check
 	switch *load {
 	case "mixed":
 		next = newMix(s3).next
 	case "list-all":
 		next = listAll(s3)
+	case "connect":
+		next = getAll(s3)
+	case "copy":
+		next, verify = copyAll(s3)
+	case "delete":
+		next, verify = deleteAll(s3)
+	case "multipart":
+		next, verify = uploadAll(s3)
+	case "upload":
+		if next, err = upload(); err != nil {
+			log.Fatal(err)
+		}
 	default:
-		log.Fatalf("-load %q is neither mixed nor list-all", *load)
+		log.Fatalf("-load %q is unknown; -help lists the loads", *load)
 	}
-	if err := json.NewEncoder(os.Stdout).Encode(run(next)); err != nil {
+	result := run(next)
+	if verify != nil && result.Failure == "" {
+		ctx, cancel := context.WithTimeout(context.Background(), *timeout)
+		defer cancel()
+		if err := verify(ctx); err != nil {
+			result.Failure = fmt.Sprintf("after the turn: %.300s", err)
+		}
+	}
+	if err := json.NewEncoder(os.Stdout).Encode(result); err != nil {
 		log.Fatal(err)
 	}
 }
@@ -85,7 +111,9 @@ func connect() (*minio.Client, error) {
 	if *https {
 		transport.TLSClientConfig.InsecureSkipVerify = true
 	}
-	transport.MaxIdleConnsPerHost = *clients
+	transport.MaxIdleConnsPerHost = *clients * partsAtOnce
+	// This client resumes no TLS session, so each connection has a full handshake.
+	transport.DisableKeepAlives = *load == "connect"
 	transport.ResponseHeaderTimeout = *timeout
 	return minio.New(*endpoint, &minio.Options{
 		Creds:     credentials.NewEnvAWS(),

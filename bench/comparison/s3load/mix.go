@@ -5,8 +5,6 @@ import (
 	"context"
 	cryptorand "crypto/rand"
 	"encoding/binary"
-	"fmt"
-	"io"
 	"math/rand/v2"
 	"net/http"
 	"slices"
@@ -46,20 +44,30 @@ type mix struct {
 }
 
 func newMix(s3 *minio.Client) *mix {
-	content := make([]byte, *size)
-	cryptorand.Read(content)
 	decks := *earlier / deckSize
-	m := &mix{
+	return &mix{
 		s3:         s3,
+		bodies:     randomBodies(*clients),
 		dealt:      decks * deckSize,
 		uploads:    map[int]chan struct{}{},
 		nextPut:    *objects + *spare + decks*putsPerDeck,
 		nextDelete: *objects + decks*deletesPerDeck,
 	}
-	for range *clients {
-		m.bodies = append(m.bodies, bytes.Clone(content))
+}
+
+func randomBodies(count int) [][]byte {
+	bodies := [][]byte{make([]byte, *size)}
+	cryptorand.Read(bodies[0])
+	for len(bodies) < count {
+		bodies = append(bodies, bytes.Clone(bodies[0]))
 	}
-	return m
+	return bodies
+}
+
+func stamp(body []byte) {
+	for offset := 0; offset+8 <= len(body); offset += stampInterval {
+		binary.LittleEndian.PutUint64(body[offset:], rand.Uint64())
+	}
 }
 
 func (m *mix) next(client int, timeIsOver bool) operation {
@@ -101,9 +109,7 @@ func (m *mix) dealPut(body []byte) operation {
 	m.uploads[number] = ended
 	return request(http.MethodPut, number, func(ctx context.Context, key string) error {
 		defer close(ended)
-		for offset := 0; offset+8 <= len(body); offset += stampInterval {
-			binary.LittleEndian.PutUint64(body[offset:], rand.Uint64())
-		}
+		stamp(body)
 		_, err := m.s3.PutObject(ctx, *bucket, key, bytes.NewReader(body), int64(len(body)), minio.PutObjectOptions{})
 		return err
 	})
@@ -122,43 +128,6 @@ func (m *mix) dealDelete() operation {
 	})
 }
 
-func (m *mix) get(ctx context.Context, key string) error {
-	object, err := m.s3.GetObject(ctx, *bucket, key, minio.GetObjectOptions{})
-	if err != nil {
-		return err
-	}
-	defer object.Close()
-	read, err := io.Copy(io.Discard, object)
-	if err != nil {
-		return err
-	}
-	return checkSize(read)
-}
+func (m *mix) get(ctx context.Context, key string) error { return get(ctx, m.s3, key) }
 
-func (m *mix) head(ctx context.Context, key string) error {
-	info, err := m.s3.StatObject(ctx, *bucket, key, minio.StatObjectOptions{})
-	if err != nil {
-		return err
-	}
-	return checkSize(info.Size)
-}
-
-func checkSize(actual int64) error {
-	if actual != int64(*size) {
-		return fmt.Errorf("%d bytes instead of %d", actual, *size)
-	}
-	return nil
-}
-
-// request returns an operation that calls send with the key of an object and a deadline.
-func request(method string, number int, send func(ctx context.Context, key string) error) operation {
-	return func() (int, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), *timeout)
-		defer cancel()
-		key := fmt.Sprintf("%s%08d", *prefix, number)
-		if err := send(ctx, key); err != nil {
-			return 1, fmt.Errorf("%s %s: %w", method, key, err)
-		}
-		return 1, nil
-	}
-}
+func (m *mix) head(ctx context.Context, key string) error { return head(ctx, m.s3, key) }
