@@ -12,7 +12,7 @@ THRESHOLDS = (
     256 * KIB,  # ReadBudget.PIECE_BYTES: read as one piece
     2 * MIB,  # BulkFrame.MAX_DATA_BYTES, and a fill of the cache: fetched with one call
     4 * MIB,  # StoreLimits.EXTENT_BYTES: one extent
-    32 * MIB,  # CachedRead.MAX_STREAM_BYTES, and the longest content that is read without a pin
+    32 * MIB,  # CachedRead.MAX_STREAM_BYTES: read as one stream
     64 * MIB,  # ContentUpload.RUN_BYTES: stored in one data group
 )
 # A drawn size differs from its threshold by at most this share.

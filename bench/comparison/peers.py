@@ -24,6 +24,8 @@ class Peer(Store):
         super().__init__(directory, port)
         self.program = find_program(self.program_name, tools)
         self._tools = tools
+        # The access key and a secret key of 32 bytes. A restart keeps them.
+        self.keys = (secrets.token_hex(8), secrets.token_hex(16))
 
     def address(self, offset: int) -> str:
         return f"{HOST}:{self.port + offset}"
@@ -52,7 +54,7 @@ class SeaweedFs(Peer, S3Store):
         return self.version_from(r"\b(\d+\.\d+)\b", self.program, "version")
 
     def start(self) -> None:
-        access_key, secret_key = secrets.token_hex(8), secrets.token_hex(16)
+        access_key, secret_key = self.keys
         credentials = [{"accessKey": access_key, "secretKey": secret_key}]
         identity = {"name": "bench", "credentials": credentials, "actions": ["Admin"]}
         (self.directory / "s3.json").write_text(json.dumps({"identities": [identity]}))
@@ -152,13 +154,13 @@ class Minio(Peer, S3Store):
         return self.version_from(r"RELEASE\.([\d-]+)", self.program, "--version")
 
     def start(self) -> None:
-        access_key, secret_key = secrets.token_hex(8), secrets.token_hex(16)
+        access_key, secret_key = self.keys
         self.environment |= {
             "MINIO_ROOT_USER": access_key,
             "MINIO_ROOT_PASSWORD": secret_key,
             "MINIO_STORAGE_CLASS_STANDARD": self.storage_class,
             # SSE-S3 needs this key. It does not encrypt other objects.
-            "MINIO_KMS_SECRET_KEY": f"bench:{base64.b64encode(secrets.token_bytes(32)).decode()}",
+            "MINIO_KMS_SECRET_KEY": f"bench:{base64.b64encode(secret_key.encode()).decode()}",
             # Lets drives be directories of the root file system.
             "MINIO_CI_CD": "1",
             "MINIO_BROWSER": "off",

@@ -74,7 +74,7 @@ class WeedMini(Peer, S3Store):
     def start(self) -> None:
         if not has_only_loopback():
             raise OSError("weed mini opens a port on all addresses; run it in `unshare -n`, as measure-speed.md shows")
-        access_key, secret_key = secrets.token_hex(8), secrets.token_hex(16)
+        access_key, secret_key = self.keys
         credentials = [{"accessKey": access_key, "secretKey": secret_key}]
         identity = {"name": "bench", "credentials": credentials, "actions": ["Admin"]}
         (self.directory / "s3.json").write_text(json.dumps({"identities": [identity]}))
