@@ -27,8 +27,8 @@ public final class XmlWriter {
     static byte[] write(XmlDocument document) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(1024);
         // The BufferedWriter hides the encoder from the JDK's stream writer, which would escape surrogate pairs if it
-        // saw it.
-        BufferedWriter buffered = new BufferedWriter(new OutputStreamWriter(bytes, StandardCharsets.UTF_8));
+        // saw it. Without a size, it would copy its buffer for each write until that has 8,192 characters.
+        BufferedWriter buffered = new BufferedWriter(new OutputStreamWriter(bytes, StandardCharsets.UTF_8), 1024);
         run(() -> {
             XMLStreamWriter xml;
             synchronized (FACTORY) {

@@ -83,6 +83,15 @@ public final class EntryCursor implements AutoCloseable {
         return next();
     }
 
+    /** As {@link #seek}, within the open range. That saves the cost of new cursors. */
+    private Optional<Step> skipTo(byte[] from) {
+        current.seek(from);
+        if (history != null) {
+            history.seek(from);
+        }
+        return next();
+    }
+
     /** Moves before the first key of a range. */
     public void open(byte[] from, byte[] end) {
         close();
@@ -159,7 +168,7 @@ public final class EntryCursor implements AutoCloseable {
             if (cut >= 0) {
                 last = key.substring(0, cut + delimiter.length());
                 prefixes.add(last);
-                step = seek(Keys.after(Keys.entry(volume, Keys.utf8(last))), end);
+                step = skipTo(Keys.after(Keys.entry(volume, Keys.utf8(last))));
             } else {
                 last = key;
                 Entry entry = EntryRecords.describe(key, step.get().entry());
