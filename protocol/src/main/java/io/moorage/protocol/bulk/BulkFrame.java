@@ -108,13 +108,16 @@ record BulkFrame(BulkFrameType type, int call, ByteString fields, ByteBuf data) 
         data.release();
     }
 
-    /** Appends everything but the data. */
+    /** Returns the length of everything but the data. */
+    int headBytes() {
+        return HEAD_BYTES + fields.size();
+    }
+
+    /** Appends everything but the data to a buffer that has room for it. */
     void writeHead(ByteBuf out) {
-        out.writeByte(type.getNumber())
-                .writeInt(call)
-                .writeInt(fields.size())
-                .writeInt(data.readableBytes())
-                .writeBytes(fields.toByteArray());
+        out.writeByte(type.getNumber()).writeInt(call).writeInt(fields.size()).writeInt(data.readableBytes());
+        fields.copyTo(out.nioBuffer(out.writerIndex(), fields.size()));
+        out.writerIndex(out.writerIndex() + fields.size());
     }
 
     /**

@@ -2,7 +2,6 @@ package io.moorage.protocol.bulk;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
@@ -178,27 +177,38 @@ final class BulkSender {
 
     /** Joins the heads of successive frames, because each buffer becomes at least one TLS record. */
     private void write(List<Queued> batch) {
-        ByteBuf heads = Unpooled.buffer();
         ChannelFuture last = null;
         long dataBytes = 0;
-        for (Queued queued : batch) {
-            BulkFrame frame = queued.frame();
-            dataBytes += queued.dataBytes();
-            frame.writeHead(heads);
-            if (frame.data().isReadable()) {
-                var _ = write(heads);
-                last = write(frame.data().retainedSlice());
-                heads = Unpooled.buffer();
+        int firstUnwritten = 0;
+        for (int i = 0; i < batch.size(); i++) {
+            ByteBuf data = batch.get(i).frame().data();
+            dataBytes += batch.get(i).dataBytes();
+            if (data.isReadable() || i == batch.size() - 1) {
+                last = write(headsOf(batch.subList(firstUnwritten, i + 1)));
+                firstUnwritten = i + 1;
             }
-        }
-        if (heads.isReadable()) {
-            last = write(heads);
+            if (data.isReadable()) {
+                last = write(data.retainedSlice());
+            }
         }
         if (last != null && dataBytes > 0) {
             long written = dataBytes;
             last.addListener(done -> giveBack(written));
         }
         channel.flush();
+    }
+
+    /** Netty would copy a buffer on the heap once more. */
+    private static ByteBuf headsOf(List<Queued> frames) {
+        int bytes = 0;
+        for (Queued queued : frames) {
+            bytes += queued.frame().headBytes();
+        }
+        ByteBuf heads = BulkMessage.BUFFERS.directBuffer(bytes, bytes);
+        for (Queued queued : frames) {
+            queued.frame().writeHead(heads);
+        }
+        return heads;
     }
 
     private ChannelFuture write(ByteBuf bytes) {
