@@ -68,6 +68,7 @@ import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.tasks.TaskRunner;
 import io.moorage.protocol.tls.PeerRole;
+import io.moorage.protocol.tls.ServerEngines;
 import io.moorage.protocol.tls.TlsIdentity;
 import io.moorage.sdk.model.ClusterState;
 import java.nio.file.Path;
@@ -177,7 +178,7 @@ public final class ApiServer implements AutoCloseable {
                 settings::mayBeEncrypted,
                 settings::isKnownToBePlain,
                 id -> users.find(id).map(key -> key.user().name()).orElse(""));
-        SSLContext tls = config.server().tlsDirectory() == null ? null : tlsForClients(config, resources);
+        ServerEngines tls = config.server().tlsDirectory() == null ? null : tlsForClients(config, resources);
         memory = new RequestMemory(config.limits());
         s3 = new S3Server(
                 config,
@@ -288,13 +289,12 @@ public final class ApiServer implements AutoCloseable {
         return found;
     }
 
-    private SSLContext tlsForClients(ApiConfig config, ResourceAccess resources) throws ConfigException {
+    private ServerEngines tlsForClients(ApiConfig config, ResourceAccess resources) throws ConfigException {
         TlsIdentity served = identity(config.server().tlsDirectory());
         String own = config.tls().directory();
         // `moorage serve` has no Services, whose names would need the cluster's certificate.
-        return own == null || own.equals(config.server().tlsDirectory()) || resources.isOneProcess()
-                ? served.serverContext()
-                : served.serverContextWithFallback(identity(own));
+        boolean hasOne = own == null || own.equals(config.server().tlsDirectory()) || resources.isOneProcess();
+        return new ServerEngines(served, hasOne ? null : identity(own));
     }
 
     private TlsIdentity identity(String directory) throws ConfigException {
@@ -312,7 +312,7 @@ public final class ApiServer implements AutoCloseable {
     private Javalin rest(
             ApiConfig config,
             int port,
-            SSLContext tls,
+            ServerEngines tls,
             RestFrontEnd rest,
             RequestPipeline pipeline,
             Predicate<RoutePermission> served) {

@@ -3,7 +3,6 @@ package io.moorage.protocol;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.Provider;
-import java.util.Optional;
 import javax.crypto.Cipher;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -21,10 +20,6 @@ public final class BulkCrypto {
     private static final String HMAC = "HmacSHA256";
 
     private BulkCrypto() {}
-
-    static Optional<Provider> nativeProvider() {
-        return Optional.ofNullable(NATIVE);
-    }
 
     /** @param transformation such as AES/GCM/NoPadding */
     public static Cipher cipher(String transformation) {

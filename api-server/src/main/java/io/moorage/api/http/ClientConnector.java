@@ -40,8 +40,8 @@ final class ClientConnector extends ServerConnector {
 
     @Override
     protected SocketChannelEndPoint newEndPoint(SocketChannel channel, ManagedSelector selector, SelectionKey key) {
-        SocketChannelEndPoint socket =
-                new ClientSocket(channel, selector, key, getScheduler(), getIdleTimeout(), this::isShutdown);
+        SocketChannelEndPoint socket = new ClientSocket(
+                channel, selector, key, getScheduler(), getExecutor(), getIdleTimeout(), this::isShutdown);
         socket.setIdleTimeout(getIdleTimeout());
         return socket;
     }

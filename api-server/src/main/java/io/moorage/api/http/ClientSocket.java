@@ -5,11 +5,10 @@ import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
-import java.util.Arrays;
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
-import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
 import org.eclipse.jetty.util.thread.Scheduler;
@@ -17,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The socket of a client, with what a {@link ResponseWriter} needs beyond Jetty's own. It also decides how long its client may be silent.
+ * The socket of a client, with buffers that suit the client's pace. It also decides how long its client may be silent.
  * Jetty's idle timeout only says how often that is checked, because a stopping Jetty shortens it for all connections alike.
  */
 @NullMarked
@@ -33,15 +32,9 @@ final class ClientSocket extends SocketChannelEndPoint {
 
     private static final int LARGE_BUFFER_BYTES = 2 << 20;
 
-    /** Bytes that {@link #sendAhead} has sent, and that Jetty has not written yet. */
-    private volatile int aheadBytes;
-
+    private final ReadAhead readAhead = new ReadAhead(SocketBuffers.OF_PROCESS, super::fill);
+    private final Executor executor;
     private volatile boolean hasSmallBuffer;
-
-    /** Bytes that may join the system call in which a thread sends Jetty's last buffer. */
-    private record Appendix(Thread thread, ByteBuffer last, ByteBuffer bytes) {}
-
-    private volatile @Nullable Appendix appendix;
 
     private final long maxPauseMs;
     private final BooleanSupplier isStopping;
@@ -55,11 +48,13 @@ final class ClientSocket extends SocketChannelEndPoint {
             ManagedSelector selector,
             SelectionKey key,
             Scheduler scheduler,
+            Executor executor,
             long maxPauseMs,
             BooleanSupplier isStopping) {
         super(channel, selector, key, scheduler);
         this.maxPauseMs = maxPauseMs < 0 ? Long.MAX_VALUE / MAX_TIMEOUTS : maxPauseMs;
         this.isStopping = isStopping;
+        this.executor = executor;
     }
 
     /** Returns the socket below the layers of TLS and of the PROXY protocol. */
@@ -91,69 +86,29 @@ final class ClientSocket extends SocketChannelEndPoint {
         }
     }
 
-    /**
-     * Sends as many bytes as the kernel takes at once, and returns their number. No write of Jetty may be pending. The caller must then pass
-     * the same bytes to Jetty, which counts them but does not send them again.
-     */
-    int sendAhead(ByteBuffer bytes) throws IOException {
-        try {
-            int sent = getChannel().write(bytes.duplicate());
-            aheadBytes = sent;
-            return sent;
-        } catch (IOException e) {
-            throw new EofException(e);
+    @Override
+    public int fill(ByteBuffer target) throws IOException {
+        int bytes = readAhead.fill(target);
+        if (bytes > 0) {
+            notIdle();
         }
+        return bytes;
     }
 
-    /**
-     * Starts a write of Jetty that ends with the buffer {@code last}, and sends further bytes ahead in the same system call. Returns their
-     * number, which is 0 unless the kernel has taken that whole write. A separate call would wake the client once more.
-     */
-    int sendAheadAfter(Runnable write, ByteBuffer last, ByteBuffer bytes) {
-        ByteBuffer unsent = bytes.duplicate();
-        appendix = new Appendix(Thread.currentThread(), last, unsent);
-        try {
-            write.run();
-        } finally {
-            appendix = null;
+    /** The selector knows nothing of the bytes that were read ahead. */
+    @Override
+    protected void needsFillInterest() {
+        if (readAhead.hasBytes()) {
+            executor.execute(() -> getFillInterest().fillable());
+        } else {
+            super.needsFillInterest();
         }
-        int sent = bytes.remaining() - unsent.remaining();
-        aheadBytes = sent;
-        return sent;
-    }
-
-    /** Whether Jetty has caught up with {@link #sendAhead}. */
-    boolean isInStep() {
-        return aheadBytes == 0;
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // Another buffer with equal bytes is not the end of the write.
-    public boolean flush(ByteBuffer... buffers) throws IOException {
-        Appendix next = appendix;
-        if (next != null
-                && next.thread == Thread.currentThread()
-                && buffers.length > 0
-                && buffers[buffers.length - 1] == next.last) {
-            appendix = null;
-            ByteBuffer[] all = Arrays.copyOf(buffers, buffers.length + 1);
-            all[buffers.length] = next.bytes;
-            return super.flush(all) || !next.last.hasRemaining();
-        }
-        int ahead = aheadBytes;
-        if (ahead == 0) {
-            return super.flush(buffers);
-        }
-        boolean hasMore = false;
-        for (ByteBuffer buffer : buffers) {
-            int skipped = Math.min(ahead, buffer.remaining());
-            buffer.position(buffer.position() + skipped);
-            ahead -= skipped;
-            hasMore |= buffer.hasRemaining();
-        }
-        aheadBytes = ahead;
-        notIdle();
-        return !hasMore || super.flush(buffers);
+    public void onClose(@Nullable Throwable cause) {
+        readAhead.close();
+        super.onClose(cause);
     }
 
     /**

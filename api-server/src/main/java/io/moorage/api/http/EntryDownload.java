@@ -100,7 +100,9 @@ final class EntryDownload {
             context.res().setContentLengthLong(prefix.length + end - start);
             sendBuffered(allowance.pace(context.res().getOutputStream()), prefix);
         } else {
-            send(writer);
+            try (writer) {
+                send(writer);
+            }
         }
     }
 
@@ -220,7 +222,8 @@ final class EntryDownload {
                 if (!writer.await(isWanted || isClientSlow ? 0 : GRACE_NANOS)) {
                     throw new Pause();
                 }
-                int sent = writer.offer(bytes.slice(bytes.position(), allowance.await(bytes.remaining())));
+                int sent =
+                        writer.offer(bytes.slice(bytes.position(), allowance.await(bytes.remaining())), isClientSlow);
                 bytes.position(bytes.position() + sent);
                 position += sent;
                 allowance.moved(sent);

@@ -5,8 +5,8 @@ import io.javalin.compression.CompressionStrategy;
 import io.javalin.config.JavalinConfig;
 import io.javalin.util.JavalinException;
 import io.moorage.api.config.ApiConfig;
-import io.moorage.protocol.NativeKeyExchange;
 import io.moorage.protocol.http.IpRange;
+import io.moorage.protocol.tls.ServerEngines;
 import io.moorage.protocol.tls.TlsIdentity;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -70,7 +70,7 @@ public final class Listener {
      * @param routes registers the handlers
      */
     public static Javalin create(
-            ApiConfig config, String host, int port, SSLContext tls, Consumer<JavalinConfig> routes) {
+            ApiConfig config, String host, int port, ServerEngines tls, Consumer<JavalinConfig> routes) {
         return create(config, host, port, tls, new IdleConnections(IdleConnections.limitFor(config.limits())), routes);
     }
 
@@ -78,7 +78,7 @@ public final class Listener {
             ApiConfig config,
             String host,
             int port,
-            SSLContext tls,
+            ServerEngines tls,
             IdleConnections idle,
             Consumer<JavalinConfig> routes) {
         return Javalin.create(javalin -> {
@@ -102,7 +102,7 @@ public final class Listener {
             javalin.jetty.addConnector((jetty, http) -> {
                 ServerConnector connector = tls == null
                         ? new ServerConnector(jetty, new HttpConnectionFactory(http))
-                        : new ServerConnector(jetty, tls(tls, true, http), new HttpConnectionFactory(http));
+                        : new ServerConnector(jetty, tlsForPeers(tls, http), new HttpConnectionFactory(http));
                 connector.setHost(host);
                 connector.setPort(port);
                 return connector;
@@ -163,12 +163,13 @@ public final class Listener {
     }
 
     private static ServerConnector connector(
-            Server jetty, String host, int port, SSLContext tls, ApiConfig config, IdleConnections idle) {
+            Server jetty, String host, int port, ServerEngines tls, ApiConfig config, IdleConnections idle) {
         HttpConfiguration http = new HttpConfiguration();
         http.setUriCompliance(UriCompliance.UNSAFE);
         http.setRequestHeaderSize(MAX_HEADER_BYTES + MAX_TOKEN_BYTES);
         http.addCustomizer((request, responseHeaders) -> idle.track(request));
         http.addCustomizer((request, responseHeaders) -> checkHeaderSize(request));
+        http.addCustomizer(secureRequests());
         http.setSendServerVersion(false);
         http.setSendDateHeader(true);
         http.setOutputBufferSize(OUTPUT_BUFFER_BYTES);
@@ -182,7 +183,7 @@ public final class Listener {
         factory.addEventListener(idle);
         ServerConnector connector = tls == null
                 ? new ClientConnector(jetty, idle, factory)
-                : new ClientConnector(jetty, idle, tls(tls, false, http), factory);
+                : new ClientConnector(jetty, idle, new TlsConnection.Factory(tls), factory);
         List<IpRange> proxies = config.server().trustedProxies();
         if (!proxies.isEmpty()) {
             connector.addFirstConnectionFactory(new TrustedProxies(proxies));
@@ -207,18 +208,17 @@ public final class Listener {
         return request;
     }
 
-    /** Allows TLS 1.2 too for third-party clients, with the ciphers that Jetty considers safe. */
-    private static SslConnectionFactory tls(SSLContext context, boolean demandsCertificate, HttpConfiguration http) {
-        // Lets requests know that they arrived by TLS. The SNI host check is off: clients may use any name, and verify
-        // the certificate
-        // themselves.
-        http.addCustomizer(new SecureRequestCustomizer(false));
-        NativeKeyExchange.install();
+    /** Lets requests know that they arrived by TLS. Clients may use any host name, and verify the certificate themselves. */
+    private static SecureRequestCustomizer secureRequests() {
+        return new SecureRequestCustomizer(false);
+    }
+
+    private static SslConnectionFactory tlsForPeers(SSLContext context, HttpConfiguration http) {
+        http.addCustomizer(secureRequests());
         SslContextFactory.Server factory = new SslContextFactory.Server();
         factory.setSslContext(context);
-        factory.setNeedClientAuth(demandsCertificate);
-        factory.setIncludeProtocols(
-                demandsCertificate ? new String[] {TlsIdentity.PEER_PROTOCOL} : new String[] {"TLSv1.3", "TLSv1.2"});
+        factory.setNeedClientAuth(true);
+        factory.setIncludeProtocols(TlsIdentity.PEER_PROTOCOL);
         return new SslConnectionFactory(factory, HttpVersion.HTTP_1_1.asString());
     }
 

@@ -1,8 +1,6 @@
 package io.moorage.api.http;
 
 import io.javalin.http.Context;
-import io.moorage.protocol.bulk.BulkMessage;
-import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
@@ -13,7 +11,7 @@ import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.ee10.servlet.ServletApiResponse;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.ee10.servlet.ServletCoreResponse;
-import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.RetainableByteBuffer;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.thread.Invocable;
@@ -24,38 +22,37 @@ import org.jspecify.annotations.Nullable;
  * Writes a body of a known length to a client without blocking. Not thread-safe.
  *
  * <p>Jetty keeps the buffer of a write until the client has taken it. By then a pool may have lent that buffer to another user, so Jetty
- * gets only short copies. On a plain connection, all other bytes go to the socket directly and without a copy; see {@link
- * ClientSocket#sendAhead}.
+ * gets only copies. Those are long for a quick client, as long as there are {@link SocketBuffers}.
  */
 @NullMarked
-final class ResponseWriter {
+final class ResponseWriter implements AutoCloseable {
+    /** A longer write would not stay in the processor's cache between its copy, its encryption and the kernel. */
+    static final int LONG_WRITE_BYTES = 512 << 10;
+    /** The longest write while more than half of the {@link SocketBuffers} are lent. */
+    private static final int SCARCE_WRITE_BYTES = 64 << 10;
     /** One record of TLS. */
     private static final int COPIED_BYTES = 16 << 10;
 
     /** A client that is expected to be slow gets shorter records, because the last one waits in memory. */
     private static final int SLOW_COPIED_BYTES = 4 << 10;
 
-    /** A write to a full socket serves only to learn when the socket has room again. */
-    private static final int PROBE_BYTES = 512;
-
-    private static final int MAX_SCRATCH_BYTES = 128 << 10;
+    private static final byte[] NO_BYTES = {};
 
     private final Response response;
     private final ClientSocket socket;
-    private final boolean isPlain;
 
-    /** Goes out with the first bytes; null afterwards. */
-    private byte @Nullable [] prefix;
+    /** Goes out with the first bytes; empty afterwards. */
+    private byte[] prefix;
 
     private long leftBytes;
-    private int copiedBytes = COPIED_BYTES;
-    private byte[] copy = new byte[0];
+    private boolean expectsSlowClient;
+    private ByteBuffer shortCopy = ByteBuffer.wrap(NO_BYTES);
     private CompletableFuture<?> write = CompletableFuture.completedFuture(null);
 
-    private ResponseWriter(Response response, ClientSocket socket, boolean isPlain, byte[] prefix, long length) {
+    private ResponseWriter(Response response, ClientSocket socket, byte[] prefix, long length) {
         this.response = response;
         this.socket = socket;
-        this.isPlain = isPlain;
+
         this.prefix = prefix;
         this.leftBytes = length;
     }
@@ -74,92 +71,44 @@ final class ResponseWriter {
                 || request.getServletContextResponse().isWritingOrStreaming()) {
             return null;
         }
-        EndPoint end = request.getConnectionMetaData().getConnection().getEndPoint();
-        boolean isPlain = true;
-        while (end instanceof EndPoint.Wrapper wrapper) {
-            isPlain &= !end.isSecure();
-            end = wrapper.unwrap();
-        }
-        return end instanceof ClientSocket socket
-                ? new ResponseWriter(
-                        ServletCoreResponse.wrap(request, context.res(), false), socket, isPlain, prefix, length)
-                : null;
+        return new ResponseWriter(
+                ServletCoreResponse.wrap(request, context.res(), false),
+                ClientSocket.of(request.getConnectionMetaData().getConnection()),
+                prefix,
+                length);
     }
 
     /** Chooses small buffers for a client in a crowd, or large ones for speed. */
     void setExpectsSlowClient(boolean isSlow) {
         socket.setSmallBuffer(isSlow);
-        copiedBytes = isSlow ? SLOW_COPIED_BYTES : COPIED_BYTES;
+        expectsSlowClient = isSlow;
     }
 
-    /** Takes at least one byte, and returns how many. The last write must have ended. Keeps no reference to the buffer. */
-    int offer(ByteBuffer bytes) throws IOException {
-        if (!isPlain || (prefix != null && bytes.remaining() <= copiedBytes)) {
-            return writeCopy(bytes, copiedBytes);
+    /**
+     * Takes at least one byte, and returns how many. The last write must have ended. Neither moves the buffer's position, nor keeps a reference to it.
+     *
+     * @param isClientSlow whether the client has kept this response waiting, and so should not hold a long buffer
+     */
+    int offer(ByteBuffer bytes, boolean isClientSlow) {
+        int length = Math.min(
+                bytes.remaining(), SocketBuffers.OF_PROCESS.isScarce() ? SCARCE_WRITE_BYTES : LONG_WRITE_BYTES);
+        RetainableByteBuffer lent = length > COPIED_BYTES && !expectsSlowClient && !isClientSlow
+                ? SocketBuffers.OF_PROCESS.tryTake(prefix.length + length)
+                : null;
+        if (lent == null) {
+            length = Math.min(length, expectsSlowClient ? SLOW_COPIED_BYTES : COPIED_BYTES);
+            if (shortCopy.capacity() < prefix.length + length) {
+                shortCopy = ByteBuffer.allocate(prefix.length + length);
+            }
         }
-        int from = bytes.position();
-        ByteBuffer head = prefix == null ? null : takeCopy(bytes, PROBE_BYTES);
-        int sent = bytes.isDirect() ? sendAhead(head, bytes) : sendAheadFromHeap(head, bytes);
-        if (sent == 0) {
-            return head == null ? writeCopy(bytes, PROBE_BYTES) : PROBE_BYTES;
-        }
-        // The kernel has taken the head, and Jetty touches no socket for the other bytes. So both writes end at once.
-        await();
-        start(bytes.slice(bytes.position(), sent), sent);
-        await();
-        if (!socket.isInStep()) {
-            socket.close();
-            throw new IllegalStateException("Jetty has not counted the bytes that were sent ahead of it");
-        }
-        bytes.position(bytes.position() + sent);
-        return bytes.position() - from;
-    }
-
-    /** The head is the start of the body, with which Jetty sends the headers. It is null if those have been sent. */
-    private int sendAhead(@Nullable ByteBuffer head, ByteBuffer bytes) throws IOException {
-        return head == null
-                ? socket.sendAhead(bytes)
-                : socket.sendAheadAfter(() -> start(head, PROBE_BYTES), head, bytes);
-    }
-
-    /** The JDK would copy an array into a temporary buffer of the same size, and keep that for each platform thread. */
-    private int sendAheadFromHeap(@Nullable ByteBuffer head, ByteBuffer bytes) throws IOException {
-        int length = Math.min(bytes.remaining(), MAX_SCRATCH_BYTES);
-        ByteBuf scratch = BulkMessage.BUFFERS.directBuffer(length, length);
-        try {
-            return sendAhead(
-                    head,
-                    scratch.writeBytes(bytes.slice(bytes.position(), length)).nioBuffer());
-        } finally {
-            scratch.release();
-        }
-    }
-
-    private int writeCopy(ByteBuffer bytes, int maxBytes) {
-        int length = Math.min(bytes.remaining(), maxBytes);
-        start(takeCopy(bytes, length), length);
-        return length;
-    }
-
-    /** Returns the prefix, unless it has been sent, and a copy of the next bytes. */
-    private ByteBuffer takeCopy(ByteBuffer bytes, int length) {
-        int at = prefix == null ? 0 : prefix.length;
-        if (isPlain || copy.length < at + length) {
-            copy = new byte[at + length];
-        }
-        if (prefix != null) {
-            System.arraycopy(prefix, 0, copy, 0, at);
-            prefix = null;
-        }
-        bytes.get(copy, at, length);
-        return ByteBuffer.wrap(copy, 0, at + length);
-    }
-
-    private void start(ByteBuffer bytes, int countedBytes) {
-        leftBytes -= countedBytes;
+        ByteBuffer copy = lent == null ? shortCopy : lent.getByteBuffer();
+        copy.clear().put(prefix).put(bytes.slice(bytes.position(), length)).flip();
+        prefix = NO_BYTES;
+        leftBytes -= length;
         Callback.Completable ended = new Callback.Completable(Invocable.InvocationType.NON_BLOCKING);
         write = ended;
-        response.write(leftBytes == 0, bytes, ended);
+        response.write(leftBytes == 0, copy, lent == null ? ended : Callback.from(lent::release, ended));
+        return length;
     }
 
     /** Waits until the last write has ended. The idle timeout of the connection bounds the wait. */
@@ -186,6 +135,18 @@ final class ResponseWriter {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("the download was interrupted");
+        }
+    }
+
+    /** Cuts the connection if a write is pending. Jetty would forget that write when the handler returns, and keep its buffer lent. */
+    @Override
+    public void close() {
+        if (!write.isDone()) {
+            socket.close();
+            // Unlike get, join ignores an interrupt. A write fails at once on a closed socket.
+            var _ = write.handle((done, failure) -> true)
+                    .completeOnTimeout(false, 10, TimeUnit.SECONDS)
+                    .join();
         }
     }
 }

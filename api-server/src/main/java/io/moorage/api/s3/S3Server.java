@@ -34,11 +34,11 @@ import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.users.Users;
 import io.moorage.api.volumes.VolumeSettings;
 import io.moorage.client.form.ClusterKeys;
+import io.moorage.protocol.tls.ServerEngines;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLContext;
 
 /** The S3 API on a port of its own, and below /s3 and /aws-s3 of the API server. */
 public final class S3Server implements AutoCloseable {
@@ -65,7 +65,7 @@ public final class S3Server implements AutoCloseable {
             Notifications notifications,
             SignatureV4Verifier verifier,
             SecurityTokenService sts,
-            SSLContext tls,
+            ServerEngines tls,
             MeterRegistry metrics,
             AtomicBoolean accessLog,
             AuditLog audit,

@@ -240,7 +240,7 @@ class ConnectionsTest {
         try {
             ResponseWriter writer = Objects.requireNonNull(ResponseWriter.of(context, new byte[0], LENGTH));
             for (ByteBuffer body = ByteBuffer.allocate(LENGTH); body.hasRemaining(); writer.await()) {
-                writer.offer(body);
+                body.position(body.position() + writer.offer(body, false));
             }
             hasSentAll.complete(true);
         } catch (IOException e) {

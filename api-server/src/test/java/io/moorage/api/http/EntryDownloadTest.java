@@ -17,6 +17,7 @@ import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.protocol.bulk.BufferOutputStream;
 import io.moorage.protocol.memory.ProcessSize;
+import io.moorage.protocol.tls.ServerEngines;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Extent;
@@ -58,7 +59,7 @@ class EntryDownloadTest {
     }
 
     private final int port = FreePorts.one();
-    private final List<AutoCloseable> open = new ArrayList<>();
+    final List<AutoCloseable> open = new ArrayList<>();
 
     /** It has four places. */
     private final Downloads downloads = new Downloads(new ProcessSize(2, 11 << 20, 0, false));
@@ -86,7 +87,7 @@ class EntryDownloadTest {
                         "{server: {host: 127.0.0.1}, s3: {port: -1}, metrics: {port: -1}, kubernetes: {cluster: c}}"),
                 Map.of());
         Javalin server = Listener.create(
-                config, "127.0.0.1", port, null, javalin -> javalin.routes.get("/{from}/{to}", this::send));
+                config, "127.0.0.1", port, tls(directory), javalin -> javalin.routes.get("/{from}/{to}", this::send));
         server.start();
         open.add(() -> Listener.stop(server));
     }
@@ -96,6 +97,15 @@ class EntryDownloadTest {
         for (AutoCloseable each : Lists.reverse(open)) {
             each.close();
         }
+        await().until(() -> SocketBuffers.OF_PROCESS.lentBytes() == 0);
+    }
+
+    ServerEngines tls(Path directory) throws Exception {
+        return null;
+    }
+
+    Socket layered(Socket connected) throws IOException {
+        return connected;
     }
 
     @ParameterizedTest
@@ -245,7 +255,7 @@ class EntryDownloadTest {
         client.setReceiveBufferSize(64 << 10);
         client.setSoTimeout(60_000);
         client.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-        return client;
+        return layered(client);
     }
 
     /** Returns the stream at the first byte of the range. */

@@ -103,7 +103,7 @@ public final class ServerIdentity {
     }
 
     private static KeyStore create() throws GeneralSecurityException, IOException, OperatorCreationException {
-        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", "SunEC");
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp256r1"));
         KeyPair ca = generator.generateKeyPair();
         KeyPair server = generator.generateKeyPair();

@@ -77,7 +77,7 @@ final class DaemonMetricsServer implements AutoCloseable {
     }
 
     private static SSLContext selfSigned() throws IOException, GeneralSecurityException, OperatorCreationException {
-        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", "SunEC");
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(256);
         KeyPair keys = generator.generateKeyPair();
         X500Principal name = new X500Principal("CN=moorage-csi-daemon");

@@ -37,6 +37,8 @@ public enum MemoryLimit {
     COPIES(Kind.HEAP,           3,  256,   2,  256),
     /** Long answers of storage nodes that their callers have not taken yet. */
     RECEIVED_ANSWERS(Kind.HEAP, 3,  512,   2,  512),
+    /** The long reads and writes on the sockets of quick clients. */
+    SOCKET_BUFFERS(Kind.BUFFERS, 10, 64,   8,   64),
     /** Data that readers have requested from storage nodes, and not yet passed on. */
     READ_AHEAD(Kind.BUFFERS,   48,  128,  32,  128),
 

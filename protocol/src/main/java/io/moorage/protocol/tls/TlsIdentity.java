@@ -273,11 +273,6 @@ public final class TlsIdentity implements AutoCloseable {
         return context(keyManager, null);
     }
 
-    /** As {@link #serverContext()}, but presents another identity for the host names that only its certificate has. */
-    public SSLContext serverContextWithFallback(TlsIdentity fallback) {
-        return context(new CertificateChoice(this, fallback), null);
-    }
-
     X509Certificate certificate() {
         return certificate;
     }

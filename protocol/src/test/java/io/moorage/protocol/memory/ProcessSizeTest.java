@@ -19,6 +19,7 @@ import static io.moorage.protocol.memory.MemoryLimit.REQUESTS;
 import static io.moorage.protocol.memory.MemoryLimit.SENT_ANSWERS;
 import static io.moorage.protocol.memory.MemoryLimit.SENT_BLOCKS;
 import static io.moorage.protocol.memory.MemoryLimit.SENT_DATA;
+import static io.moorage.protocol.memory.MemoryLimit.SOCKET_BUFFERS;
 import static io.moorage.protocol.memory.MemoryLimit.UPLOADS;
 import static io.moorage.protocol.memory.MemoryLimit.UPLOAD_PIECES;
 import static io.moorage.protocol.memory.MemoryLimit.VALUE_CACHE;
@@ -86,7 +87,8 @@ class ProcessSizeTest {
 
     private static final List<MemoryLimit> OF_CLIENT =
             List.of(UPLOADS, UPLOAD_PIECES, SENT_BLOCKS, COPIES, RECEIVED_ANSWERS, READ_AHEAD);
-    private static final List<MemoryLimit> OF_API = List.of(REQUESTS, BODIES, ANSWERS, DOWNLOADS, ARCHIVES, CACHE);
+    private static final List<MemoryLimit> OF_API =
+            List.of(REQUESTS, BODIES, ANSWERS, DOWNLOADS, ARCHIVES, CACHE, SOCKET_BUFFERS);
     private static final List<MemoryLimit> OF_NODE =
             List.of(VALUE_CACHE, QUEUED_COMMANDS, ENTRY_RESULTS, SENT_ANSWERS, RECEIVED_DATA, READ_DATA, SENT_DATA);
 

@@ -2,8 +2,6 @@ package io.moorage.operator.cluster.certificates;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.sun.net.httpserver.HttpsConfigurator;
-import com.sun.net.httpserver.HttpsServer;
 import io.fabric8.kubernetes.api.model.ConfigMap;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.api.model.SecretBuilder;
@@ -25,10 +23,10 @@ import io.moorage.operator.testing.TestKubernetes;
 import io.moorage.protocol.config.ConfigException;
 import io.moorage.protocol.errors.Reason;
 import io.moorage.protocol.tls.CaCertificates;
+import io.moorage.protocol.tls.ServerEngines;
 import io.moorage.protocol.tls.TlsIdentity;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.SslHandler;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
@@ -40,8 +38,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLSocket;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.junit.jupiter.api.AfterEach;
@@ -150,17 +148,13 @@ class ClusterCertificatesTest {
         round(start);
         String trusted = kubernetes.get(ConfigMap.class, "main-ca").getData().get("ca.crt");
 
-        HttpsServer server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         try (TlsIdentity given = identity(CERTIFICATE);
                 TlsIdentity own = identity("main-api-tls")) {
-            server.setHttpsConfigurator(new HttpsConfigurator(given.serverContextWithFallback(own)));
-            server.start();
+            ServerEngines server = new ServerEngines(given, own);
             assertThat(verified(server, "files.example.org", companyCa)).matches(company::hasIssued);
             // Clients that accepted the user's certificate before an upgrade still get it.
             assertThat(company.hasIssued(verified(server, inside, trusted.isEmpty() ? companyCa : trusted)))
                     .isEqualTo(hasInsideName);
-        } finally {
-            server.stop(0);
         }
     }
 
@@ -169,17 +163,24 @@ class ClusterCertificatesTest {
         return TlsIdentity.open(secret, name -> files.get(name).getBytes(StandardCharsets.UTF_8));
     }
 
-    private static X509Certificate verified(HttpsServer server, String host, String trusted) throws Exception {
-        int port = server.getAddress().getPort();
-        try (SSLSocket socket = (SSLSocket) CaCertificates.context(trusted)
-                .getSocketFactory()
-                .createSocket(new Socket(InetAddress.getLoopbackAddress(), port), host, port, true)) {
-            SSLParameters parameters = socket.getSSLParameters();
-            parameters.setEndpointIdentificationAlgorithm("HTTPS");
-            socket.setSSLParameters(parameters);
-            socket.startHandshake();
-            return (X509Certificate) socket.getSession().getPeerCertificates()[0];
+    private static X509Certificate verified(ServerEngines engines, String host, String trusted) throws Exception {
+        SSLEngine engine = CaCertificates.context(trusted).createSSLEngine(host, 443);
+        engine.setUseClientMode(true);
+        SSLParameters parameters = engine.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        engine.setSSLParameters(parameters);
+        EmbeddedChannel server = new EmbeddedChannel(new SslHandler(engines.create()));
+        EmbeddedChannel client = new EmbeddedChannel(new SslHandler(engine));
+        while (!client.outboundMessages().isEmpty()) {
+            server.writeInbound((Object) client.readOutbound());
+            while (!server.outboundMessages().isEmpty()) {
+                client.writeInbound((Object) server.readOutbound());
+            }
         }
+        X509Certificate presented = (X509Certificate) engine.getSession().getPeerCertificates()[0];
+        server.finishAndReleaseAll();
+        client.finishAndReleaseAll();
+        return presented;
     }
 
     @SuppressWarnings("unchecked")
