@@ -34,6 +34,7 @@ final class ClientSocket extends SocketChannelEndPoint {
 
     private final ReadAhead readAhead = new ReadAhead(SocketBuffers.OF_PROCESS, super::fill);
     private final Executor executor;
+    private final Object writeLock = new Object();
     private volatile boolean hasSmallBuffer;
 
     private final long maxPauseMs;
@@ -59,7 +60,11 @@ final class ClientSocket extends SocketChannelEndPoint {
 
     /** Returns the socket below the layers of TLS and of the PROXY protocol. */
     static ClientSocket of(Connection connection) {
-        EndPoint end = connection.getEndPoint();
+        return below(connection.getEndPoint());
+    }
+
+    static ClientSocket below(EndPoint layer) {
+        EndPoint end = layer;
         while (end instanceof EndPoint.Wrapper wrapper) {
             end = wrapper.unwrap();
         }
@@ -83,6 +88,20 @@ final class ClientSocket extends SocketChannelEndPoint {
     void endRequest(Connection http) {
         if (!isOutputShutdown()) {
             awaitRequest(http);
+        }
+    }
+
+    @Override
+    public boolean flush(ByteBuffer... buffers) throws IOException {
+        synchronized (writeLock) {
+            return super.flush(buffers);
+        }
+    }
+
+    /** Runs an action while the kernel reads no buffer for this socket. Writes never block, so this waits only for a system call. */
+    void betweenWrites(Runnable action) {
+        synchronized (writeLock) {
+            action.run();
         }
     }
 

@@ -169,7 +169,9 @@ public final class Listener {
         http.setRequestHeaderSize(MAX_HEADER_BYTES + MAX_TOKEN_BYTES);
         http.addCustomizer((request, responseHeaders) -> idle.track(request));
         http.addCustomizer((request, responseHeaders) -> checkHeaderSize(request));
-        http.addCustomizer(secureRequests());
+        if (tls != null) {
+            http.addCustomizer(secureRequests());
+        }
         http.setSendServerVersion(false);
         http.setSendDateHeader(true);
         http.setOutputBufferSize(OUTPUT_BUFFER_BYTES);

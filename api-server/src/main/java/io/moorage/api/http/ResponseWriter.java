@@ -4,6 +4,7 @@ import io.javalin.http.Context;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -11,6 +12,7 @@ import java.util.concurrent.TimeoutException;
 import org.eclipse.jetty.ee10.servlet.ServletApiResponse;
 import org.eclipse.jetty.ee10.servlet.ServletContextRequest;
 import org.eclipse.jetty.ee10.servlet.ServletCoreResponse;
+import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.io.RetainableByteBuffer;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
@@ -26,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class ResponseWriter implements AutoCloseable {
-    /** A longer write would not stay in the processor's cache between its copy, its encryption and the kernel. */
-    static final int LONG_WRITE_BYTES = 512 << 10;
+    /** With the headers and after its encryption, such a write still fits into the pool's size of 512 KiB. */
+    static final int LONG_WRITE_BYTES = 480 << 10;
     /** The longest write while more than half of the {@link SocketBuffers} are lent. */
     private static final int SCARCE_WRITE_BYTES = 64 << 10;
     /** One record of TLS. */
@@ -131,6 +133,9 @@ final class ResponseWriter implements AutoCloseable {
         } catch (TimeoutException e) {
             return false;
         } catch (ExecutionException e) {
+            if (e.getCause() instanceof ClosedChannelException) {
+                throw new EofException(e.getCause());
+            }
             throw e.getCause() instanceof IOException io ? io : new IOException(e.getCause());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

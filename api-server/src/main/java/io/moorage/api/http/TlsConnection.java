@@ -13,6 +13,7 @@ import javax.net.ssl.SSLException;
 import org.eclipse.jetty.io.ByteBufferPool;
 import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
+import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.io.RetainableByteBuffer;
 import org.eclipse.jetty.io.ssl.SslConnection;
 import org.eclipse.jetty.server.AbstractConnectionFactory;
@@ -33,6 +34,8 @@ final class TlsConnection extends SslConnection {
 
     private final Buffers buffers;
     private final AtomicBoolean isReleased = new AtomicBoolean();
+    /** Jetty's lock guards it. */
+    private boolean hasDecrypted;
 
     /** Puts TLS in front of the next protocol of a connector. */
     static final class Factory extends AbstractConnectionFactory {
@@ -45,8 +48,8 @@ final class TlsConnection extends SslConnection {
 
         @Override
         public Connection newConnection(Connector connector, EndPoint socket) {
-            TlsConnection tls =
-                    new TlsConnection(new Buffers(connector.getByteBufferPool()), connector, socket, engines.create());
+            Buffers buffers = new Buffers(connector.getByteBufferPool(), ClientSocket.below(socket));
+            TlsConnection tls = new TlsConnection(buffers, connector, socket, engines.create());
             EndPoint plain = tls.getSslEndPoint();
             plain.setConnection(
                     connector.getConnectionFactory(findNextProtocol(connector)).newConnection(connector, plain));
@@ -56,11 +59,13 @@ final class TlsConnection extends SslConnection {
 
     /** Answers Jetty's request for the buffer of one record with a longer one, while a long write is being encrypted. */
     private static final class Buffers extends ByteBufferPool.Wrapper {
+        private final ClientSocket socket;
         private volatile @Nullable Thread writer;
         private volatile long plainBytes;
 
-        Buffers(ByteBufferPool pool) {
+        Buffers(ByteBufferPool pool, ClientSocket socket) {
             super(pool);
+            this.socket = socket;
         }
 
         @Override
@@ -71,7 +76,13 @@ final class TlsConnection extends SslConnection {
                 longer = SocketBuffers.OF_PROCESS.tryTake(
                         Math.max(size, bytes + (bytes / RECORD_BYTES + 2) * RECORD_OVERHEAD_BYTES));
             }
-            return longer == null ? super.acquire(size, isDirect) : longer;
+            return longer == null ? super.acquire(size, isDirect) : releasedBetweenWrites(longer);
+        }
+
+        /** A closing connection empties and releases its buffer, also while the socket writes it. The next borrower's bytes would be sent. */
+        private RetainableByteBuffer.Mutable releasedBetweenWrites(RetainableByteBuffer lent) {
+            return RetainableByteBuffer.wrap(lent.getByteBuffer(), () -> socket.betweenWrites(lent::release))
+                    .asMutable();
         }
     }
 
@@ -92,6 +103,10 @@ final class TlsConnection extends SslConnection {
                 buffers.writer = Thread.currentThread();
                 try {
                     return super.flush(plain);
+                } catch (IOException e) {
+                    // After a client's close_notify, Jetty throws a plain IOException. Handlers know a client that has
+                    // left by this type.
+                    throw new EofException(e);
                 } finally {
                     buffers.writer = null;
                 }
@@ -118,6 +133,34 @@ final class TlsConnection extends SslConnection {
             last = next;
         }
         return new SSLEngineResult(last.getStatus(), last.getHandshakeStatus(), consumed, produced);
+    }
+
+    /** Makes Netty's engine answer as the JDK's does, which Jetty expects. */
+    @Override
+    protected SSLEngineResult unwrap(SSLEngine engine, ByteBuffer input, ByteBuffer plain) throws SSLException {
+        boolean wasSettled = engine.getHandshakeStatus() == HandshakeStatus.NOT_HANDSHAKING;
+        SSLEngineResult result = engine.unwrap(input, plain);
+        if (result.getStatus() == Status.CLOSED && !engine.isInboundDone()) {
+            // Only the server has sent close_notify. Closing the socket now would reset a client that is still sending.
+            return new SSLEngineResult(
+                    Status.OK, HandshakeStatus.NOT_HANDSHAKING, result.bytesConsumed(), result.bytesProduced());
+        }
+        if (!hasDecrypted && result.getStatus() == Status.OK && result.bytesProduced() > 0) {
+            // Jetty overlooks the end of a handshake in a result without bytes, and would call each later failure one
+            // of the handshake.
+            hasDecrypted = true;
+            return new SSLEngineResult(
+                    Status.OK, HandshakeStatus.FINISHED, result.bytesConsumed(), result.bytesProduced());
+        }
+        // The engine would throw only after sending its alert, and Jetty sends nothing while it awaits a request.
+        if (wasSettled
+                && result.getStatus() == Status.OK
+                && result.bytesProduced() == 0
+                && result.getHandshakeStatus() == HandshakeStatus.NEED_WRAP
+                && engine.getHandshakeStatus() == HandshakeStatus.NOT_HANDSHAKING) {
+            throw new SSLException("the client has sent a damaged record, or has asked for a renegotiation");
+        }
+        return result;
     }
 
     @Override

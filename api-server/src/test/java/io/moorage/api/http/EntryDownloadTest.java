@@ -41,6 +41,7 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.eclipse.jetty.io.EofException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -189,7 +190,7 @@ class EntryDownloadTest {
         request(client, 0, CONTENT.length);
         client.close();
 
-        await().until(() -> failures.peek() instanceof IOException);
+        await().until(() -> failures.peek() instanceof EofException);
         assertThat(reading).hasValue(0);
     }
 

@@ -32,14 +32,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
+import org.eclipse.jetty.io.EofException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -47,7 +50,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The port for clients, over real sockets, with the JDK's TLS as the client. Its one route answers with the body of the request. */
+/** The port for clients, over real sockets, with the JDK's TLS as the client. Its main route answers with the body of the request. */
 class TlsConnectionTest {
     private static final int[] THRESHOLDS = {1, 16 << 10, 64 << 10, 256 << 10, 512 << 10, 3 << 20};
 
@@ -58,6 +61,7 @@ class TlsConnectionTest {
     private final List<AutoCloseable> open = new ArrayList<>();
     private final TestCertificates authority = new TestCertificates();
     private final CountDownLatch mayRead = new CountDownLatch(1);
+    private final BlockingQueue<IOException> failedWrites = new LinkedBlockingQueue<>();
     private SSLContext clients;
     private ServerEngines engines;
 
@@ -144,6 +148,56 @@ class TlsConnectionTest {
     }
 
     @Test
+    void aRefusalThatEndsTheConnectionReachesAClientThatIsStillSending() throws Exception {
+        start(authority.issue(directory, PeerRole.API), authority.pem());
+        Socket client = secure(connect(), "TLSv1.3", null);
+        String head =
+                "PUT /refuse HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: 33554432\r\n\r\n";
+
+        client.getOutputStream().write(head.getBytes(US_ASCII));
+        client.getOutputStream().write(new byte[32 << 20]);
+
+        assertThat(new String(client.getInputStream().readAllBytes(), US_ASCII)).startsWith("HTTP/1.1 403");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+    void aDamagedRecordEndsItsConnection(String protocol) throws Exception {
+        start(authority.issue(directory, PeerRole.API), authority.pem());
+        Socket socket = connect();
+        echo(secure(socket, protocol, null), new byte[1]);
+
+        socket.getOutputStream().write(Bytes.concat(new byte[] {23, 3, 3, 0, 40}, new byte[40]));
+
+        assertThat(socket.getInputStream().readAllBytes()).as("at most alerts").hasSizeLessThan(100);
+    }
+
+    /** Other types would be logged as faults of the request. */
+    @ParameterizedTest
+    @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+    void aWriteToAClientThatHasLeftFailsAsAnEndOfFile(String protocol) throws Exception {
+        start(authority.issue(directory, PeerRole.API), authority.pem());
+        for (int i = 0; i < 20; i++) {
+            Socket socket = connect();
+            Socket client = secure(socket, protocol, null);
+            client.getOutputStream().write(request("/endless", new byte[0]));
+            client.getInputStream().skipNBytes(1 + i * 50_000);
+            socket.close();
+
+            assertThat(failedWrites.take()).isInstanceOf(EofException.class);
+        }
+    }
+
+    @Test
+    void aClientsFirstKeyShareIsAccepted() throws Exception {
+        start(authority.issue(directory, PeerRole.API), authority.pem());
+
+        openssl("s_client -connect 127.0.0.1:" + port + " -msg -groups P-384:X25519 </dev/null >messages");
+
+        assertThat(Files.readString(directory.resolve("messages"))).containsOnlyOnce("ClientHello");
+    }
+
+    @Test
     void clientsThatLeaveInMidTransferKeepNoBuffer() throws Exception {
         start(authority.issue(directory, PeerRole.API), authority.pem());
         byte[] request = request("/echo", new byte[8 << 20]);
@@ -169,15 +223,9 @@ class TlsConnectionTest {
         "rsa-pss, false, TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256"
     })
     void eachKindOfKeyServes(String key, boolean isNative, String suiteOfTls12) throws Exception {
-        String command =
-                "openssl version | grep -q ^OpenSSL || exit 127; openssl req -x509 -nodes -days 1 -subj /CN=localhost"
-                        + " -addext subjectAltName=DNS:localhost -keyout tls.key -out tls.crt -newkey " + key;
-        int status = new ProcessBuilder("sh", "-c", command)
-                .directory(directory.toFile())
-                .redirectError(ProcessBuilder.Redirect.DISCARD)
-                .start()
-                .waitFor();
-        assumeTrue(status != 127, "OpenSSL's openssl is not installed");
+        openssl(
+                "req -x509 -nodes -days 1 -subj /CN=localhost -addext subjectAltName=DNS:localhost -keyout tls.key -out tls.crt -newkey "
+                        + key);
         start(directory, Files.readString(directory.resolve("tls.crt")));
         byte[] body = new byte[200_000];
         new Random(1).nextBytes(body);
@@ -215,6 +263,16 @@ class TlsConnectionTest {
         assertThat(echo(old, new byte[] {1})).containsExactly(1);
     }
 
+    private void openssl(String arguments) throws Exception {
+        int status = new ProcessBuilder(
+                        "sh", "-c", "openssl version | grep -q ^OpenSSL || exit 127; openssl " + arguments)
+                .directory(directory.toFile())
+                .redirectError(ProcessBuilder.Redirect.DISCARD)
+                .start()
+                .waitFor();
+        assumeTrue(status != 127, "OpenSSL's openssl is not installed");
+    }
+
     /** Without files, the port serves plain HTTP. */
     private void start(Path files, String trusted) throws Exception {
         clients = CaCertificates.context(trusted);
@@ -229,6 +287,17 @@ class TlsConnectionTest {
                         "{server: {host: 127.0.0.1, trusted-proxies: [127.0.0.1]}, s3: {port: -1}, metrics: {port: -1}, kubernetes: {cluster: c}}"),
                 Map.of());
         Javalin server = Listener.create(config, "127.0.0.1", port, engines, javalin -> {
+            javalin.routes.put("/refuse", context -> context.status(403).result("refused"));
+            javalin.routes.put("/endless", context -> {
+                try (ResponseWriter writer =
+                        Objects.requireNonNull(ResponseWriter.of(context, new byte[0], 1L << 40))) {
+                    for (ByteBuffer zeros = ByteBuffer.allocate(100_000); ; writer.await()) {
+                        writer.offer(zeros, false);
+                    }
+                } catch (IOException e) {
+                    failedWrites.add(e);
+                }
+            });
             javalin.routes.put("/wait", context -> mayRead.await());
             javalin.routes.put("/echo", context -> {
                 ByteBuffer body = ByteBuffer.wrap(context.req().getInputStream().readAllBytes());

@@ -16,6 +16,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class ServerEngines {
-    /** The suites with forward secrecy and authenticated encryption, the fastest first. */
+    /** The suites with forward secrecy and authenticated encryption. */
     private static final List<String> CIPHERS = List.of(
             "TLS_AES_128_GCM_SHA256",
             "TLS_AES_256_GCM_SHA384",
@@ -57,7 +58,12 @@ public final class ServerEngines {
         boolean isNative = OpenSsl.isAvailable()
                 && identities.stream()
                         .allMatch(identity -> canSign(identity.certificate().getPublicKey()));
-        return (isNative ? ofBoringSsl : ofJdk).get().newEngine(BulkMessage.BUFFERS);
+        SSLEngine engine = (isNative ? ofBoringSsl : ofJdk).get().newEngine(BulkMessage.BUFFERS);
+        // By its own order, BoringSSL would also choose the key exchange, and make some clients send their hello again.
+        SSLParameters clientsOrder = new SSLParameters();
+        clientsOrder.setUseCipherSuitesOrder(false);
+        engine.setSSLParameters(clientsOrder);
+        return engine;
     }
 
     /** BoringSSL lacks Ed448, and RSA keys that are restricted to PSS. */
