@@ -1,7 +1,7 @@
 package io.moorage.protocol.tls;
 
 import com.google.common.base.Suppliers;
-import io.moorage.protocol.bulk.BulkMessage;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.OpenSslSessionContext;
 import io.netty.handler.ssl.SslContext;
@@ -58,7 +58,7 @@ public final class ServerEngines {
         boolean isNative = OpenSsl.isAvailable()
                 && identities.stream()
                         .allMatch(identity -> canSign(identity.certificate().getPublicKey()));
-        SSLEngine engine = (isNative ? ofBoringSsl : ofJdk).get().newEngine(BulkMessage.BUFFERS);
+        SSLEngine engine = (isNative ? ofBoringSsl : ofJdk).get().newEngine(ByteBufAllocator.DEFAULT);
         // By its own order, BoringSSL would also choose the key exchange, and make some clients send their hello again.
         SSLParameters clientsOrder = new SSLParameters();
         clientsOrder.setUseCipherSuitesOrder(false);
