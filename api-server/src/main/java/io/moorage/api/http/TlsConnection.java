@@ -138,7 +138,7 @@ final class TlsConnection extends SslConnection {
     /** Makes Netty's engine answer as the JDK's does, which Jetty expects. */
     @Override
     protected SSLEngineResult unwrap(SSLEngine engine, ByteBuffer input, ByteBuffer plain) throws SSLException {
-        boolean wasSettled = engine.getHandshakeStatus() == HandshakeStatus.NOT_HANDSHAKING;
+
         SSLEngineResult result = engine.unwrap(input, plain);
         if (result.getStatus() == Status.CLOSED && !engine.isInboundDone()) {
             // Only the server has sent close_notify. Closing the socket now would reset a client that is still sending.
@@ -153,14 +153,19 @@ final class TlsConnection extends SslConnection {
                     Status.OK, HandshakeStatus.FINISHED, result.bytesConsumed(), result.bytesProduced());
         }
         // The engine would throw only after sending its alert, and Jetty sends nothing while it awaits a request.
-        if (wasSettled
-                && result.getStatus() == Status.OK
+        if (result.getStatus() == Status.OK
                 && result.bytesProduced() == 0
                 && result.getHandshakeStatus() == HandshakeStatus.NEED_WRAP
                 && engine.getHandshakeStatus() == HandshakeStatus.NOT_HANDSHAKING) {
             throw new SSLException("the client has sent a damaged record, or has asked for a renegotiation");
         }
         return result;
+    }
+
+    /** With TLS 1.2, Jetty takes an engine that awaits the client's close_notify for one that renegotiates, and would stop reading. */
+    @Override
+    public boolean isRenegotiationAllowed() {
+        return getSSLEngine().isOutboundDone();
     }
 
     @Override

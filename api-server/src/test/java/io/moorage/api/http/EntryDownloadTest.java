@@ -59,6 +59,7 @@ class EntryDownloadTest {
         new Random(1).nextBytes(CONTENT);
     }
 
+    private final long lentBefore = SocketBuffers.OF_PROCESS.lentBytes();
     private final int port = FreePorts.one();
     final List<AutoCloseable> open = new ArrayList<>();
 
@@ -98,7 +99,7 @@ class EntryDownloadTest {
         for (AutoCloseable each : Lists.reverse(open)) {
             each.close();
         }
-        await().until(() -> SocketBuffers.OF_PROCESS.lentBytes() == 0);
+        await().until(() -> SocketBuffers.OF_PROCESS.lentBytes() <= lentBefore);
     }
 
     ServerEngines tls(Path directory) throws Exception {

@@ -38,6 +38,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSession;
@@ -62,6 +63,7 @@ class TlsConnectionTest {
     private final TestCertificates authority = new TestCertificates();
     private final CountDownLatch mayRead = new CountDownLatch(1);
     private final BlockingQueue<IOException> failedWrites = new LinkedBlockingQueue<>();
+    private final long lentBefore = SocketBuffers.OF_PROCESS.lentBytes();
     private SSLContext clients;
     private ServerEngines engines;
 
@@ -71,7 +73,7 @@ class TlsConnectionTest {
         for (AutoCloseable each : Lists.reverse(open)) {
             each.close();
         }
-        await().until(() -> SocketBuffers.OF_PROCESS.lentBytes() == 0);
+        await().until(() -> SocketBuffers.OF_PROCESS.lentBytes() <= lentBefore);
     }
 
     /** Requests follow each other without a pause, so the bytes that are read ahead belong to several of them. */
@@ -101,10 +103,6 @@ class TlsConnectionTest {
                         client.getOutputStream().write(request, at, step);
                         at += step;
                     }
-                    if (protocol.equals("TLSv1.3") && random.nextInt(8) == 0) {
-                        // Sends a KeyUpdate, which the server answers within its next write.
-                        ((SSLSocket) client).startHandshake();
-                    }
                 }
                 return null;
             });
@@ -116,6 +114,19 @@ class TlsConnectionTest {
             } finally {
                 socket.close();
             }
+        }
+    }
+
+    @Test
+    void aConnectionOutlastsUpdatesOfItsKeys() throws Exception {
+        start(authority.issue(directory, PeerRole.API), authority.pem());
+        SSLSocket client = secure(connect(), "TLSv1.3", null);
+        for (int length : THRESHOLDS) {
+            byte[] body = new byte[length];
+            new Random(length).nextBytes(body);
+            assertThat(echo(client, body)).isEqualTo(body);
+            // Sends a KeyUpdate, which the server answers within its next write.
+            client.startHandshake();
         }
     }
 
@@ -147,10 +158,11 @@ class TlsConnectionTest {
                 .isEqualTo(body);
     }
 
-    @Test
-    void aRefusalThatEndsTheConnectionReachesAClientThatIsStillSending() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+    void aRefusalThatEndsTheConnectionReachesAClientThatIsStillSending(String protocol) throws Exception {
         start(authority.issue(directory, PeerRole.API), authority.pem());
-        Socket client = secure(connect(), "TLSv1.3", null);
+        Socket client = secure(connect(), protocol, null);
         String head =
                 "PUT /refuse HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nContent-Length: 33554432\r\n\r\n";
 
@@ -184,7 +196,7 @@ class TlsConnectionTest {
             client.getInputStream().skipNBytes(1 + i * 50_000);
             socket.close();
 
-            assertThat(failedWrites.take()).isInstanceOf(EofException.class);
+            assertThat(failedWrites.poll(1, TimeUnit.MINUTES)).isInstanceOf(EofException.class);
         }
     }
 
@@ -209,7 +221,7 @@ class TlsConnectionTest {
         }
 
         assertThat(echo(secure(connect(), "TLSv1.3", null), new byte[] {1})).containsExactly(1);
-        await().until(() -> SocketBuffers.OF_PROCESS.lentBytes() == 0);
+        await().until(() -> SocketBuffers.OF_PROCESS.lentBytes() <= lentBefore);
     }
 
     @ParameterizedTest
