@@ -178,7 +178,8 @@ class VolumesOnStorageNodesTest {
                     return present;
                 });
         await().atMost(PATIENCE).until(() -> kubernetes.get(Snapshot.class, "all") == null);
-        assertThat(snapshotNames("a", "b")).isEmpty();
+        // The operator deletes the resource first, and then releases its states.
+        await().atMost(PATIENCE).until(() -> snapshotNames("a", "b").isEmpty());
     }
 
     private List<String> snapshotNames(String... volumes) {
