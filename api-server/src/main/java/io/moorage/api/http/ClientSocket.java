@@ -32,7 +32,7 @@ final class ClientSocket extends SocketChannelEndPoint {
 
     private static final int LARGE_BUFFER_BYTES = 2 << 20;
 
-    private final ReadAhead readAhead = new ReadAhead(SocketBuffers.OF_PROCESS, super::fill);
+    private final SocketReader reader = new SocketReader(SocketBuffers.OF_PROCESS, super::fill);
     private final Executor executor;
     private final Object writeLock = new Object();
     private volatile boolean hasSmallBuffer;
@@ -107,7 +107,7 @@ final class ClientSocket extends SocketChannelEndPoint {
 
     @Override
     public int fill(ByteBuffer target) throws IOException {
-        int bytes = readAhead.fill(target);
+        int bytes = reader.fill(target);
         if (bytes > 0) {
             notIdle();
         }
@@ -117,7 +117,7 @@ final class ClientSocket extends SocketChannelEndPoint {
     /** The selector knows nothing of the bytes that were read ahead. */
     @Override
     protected void needsFillInterest() {
-        if (readAhead.hasBytes()) {
+        if (reader.hasBytes()) {
             executor.execute(() -> getFillInterest().fillable());
         } else {
             super.needsFillInterest();
@@ -126,7 +126,7 @@ final class ClientSocket extends SocketChannelEndPoint {
 
     @Override
     public void onClose(@Nullable Throwable cause) {
-        readAhead.close();
+        reader.close();
         super.onClose(cause);
     }
 

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * upload keeps them. This class holds one of the {@link SocketBuffers} only until Jetty has taken its bytes. Thread-safe.
  */
 @NullMarked
-final class ReadAhead {
+final class SocketReader {
     private static final int READ_BYTES = 256 << 10;
 
     /** Reads as {@link org.eclipse.jetty.io.EndPoint#fill} does, without blocking. */
@@ -35,7 +35,7 @@ final class ReadAhead {
     @GuardedBy("this")
     private boolean isClosed;
 
-    ReadAhead(SocketBuffers buffers, Source socket) {
+    SocketReader(SocketBuffers buffers, Source socket) {
         this.buffers = buffers;
         this.socket = socket;
     }
