@@ -293,8 +293,9 @@ public final class ApiServer implements AutoCloseable {
         TlsIdentity served = identity(config.server().tlsDirectory());
         String own = config.tls().directory();
         // `moorage serve` has no Services, whose names would need the cluster's certificate.
-        boolean hasOne = own == null || own.equals(config.server().tlsDirectory()) || resources.isOneProcess();
-        return new ServerEngines(served, hasOne ? null : identity(own));
+        boolean hasOneCertificate =
+                own == null || own.equals(config.server().tlsDirectory()) || resources.isOneProcess();
+        return new ServerEngines(served, hasOneCertificate ? null : identity(own));
     }
 
     private TlsIdentity identity(String directory) throws ConfigException {

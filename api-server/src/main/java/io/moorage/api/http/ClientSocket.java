@@ -32,7 +32,7 @@ final class ClientSocket extends SocketChannelEndPoint {
 
     private static final int LARGE_BUFFER_BYTES = 2 << 20;
 
-    private final SocketReader reader = new SocketReader(SocketBuffers.OF_PROCESS, super::fill);
+    private final SocketReader reader = new SocketReader(super::fill);
     private final Executor executor;
     private final Object writeLock = new Object();
     private volatile boolean hasSmallBuffer;

@@ -33,7 +33,7 @@ final class ResponseWriter implements AutoCloseable {
     /** The longest write while more than half of the {@link SocketBuffers} are lent. */
     private static final int SCARCE_WRITE_BYTES = 64 << 10;
     /** One record of TLS. */
-    private static final int COPIED_BYTES = 16 << 10;
+    private static final int COPIED_BYTES = TlsConnection.RECORD_BYTES;
 
     /** A client that is expected to be slow gets shorter records, because the last one waits in memory. */
     private static final int SLOW_COPIED_BYTES = 4 << 10;
@@ -54,7 +54,6 @@ final class ResponseWriter implements AutoCloseable {
     private ResponseWriter(Response response, ClientSocket socket, byte[] prefix, long length) {
         this.response = response;
         this.socket = socket;
-
         this.prefix = prefix;
         this.leftBytes = length;
     }

@@ -21,7 +21,7 @@ final class SocketBuffers {
     private final long capacityBytes;
     private final Semaphore freeBytes;
 
-    SocketBuffers(long bytes) {
+    private SocketBuffers(long bytes) {
         capacityBytes = bytes;
         freeBytes = new Semaphore(Math.toIntExact(bytes));
     }

@@ -21,7 +21,6 @@ final class SocketReader {
         int fill(ByteBuffer target) throws IOException;
     }
 
-    private final SocketBuffers buffers;
     private final Source socket;
 
     /** Null unless it has bytes. */
@@ -35,8 +34,7 @@ final class SocketReader {
     @GuardedBy("this")
     private boolean isClosed;
 
-    SocketReader(SocketBuffers buffers, Source socket) {
-        this.buffers = buffers;
+    SocketReader(Source socket) {
         this.socket = socket;
     }
 
@@ -48,7 +46,7 @@ final class SocketReader {
             return bytes;
         }
         // The socket is read without the lock, because it closes itself at the end of the stream.
-        RetainableByteBuffer lent = wantsLongRead() ? buffers.tryTake(READ_BYTES) : null;
+        RetainableByteBuffer lent = wantsLongRead() ? SocketBuffers.OF_PROCESS.tryTake(READ_BYTES) : null;
         if (lent == null) {
             bytes = socket.fill(target);
             setBehind(bytes > 0 && bytes == space);
@@ -65,7 +63,7 @@ final class SocketReader {
 
     /** Downloads gain more from the buffers, so reads leave half of them. */
     private synchronized boolean wantsLongRead() {
-        return isBehind && !buffers.isScarce();
+        return isBehind && !SocketBuffers.OF_PROCESS.isScarce();
     }
 
     private synchronized void setBehind(boolean value) {

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class TlsConnection extends SslConnection {
-    private static final int RECORD_BYTES = 16 << 10;
+    /** The most plain bytes in one record (RFC 8446, section 5.1). */
+    static final int RECORD_BYTES = 16 << 10;
     /** More than any of our cipher suites adds to a record. */
     private static final int RECORD_OVERHEAD_BYTES = 128;
 
@@ -104,8 +105,8 @@ final class TlsConnection extends SslConnection {
                 try {
                     return super.flush(plain);
                 } catch (IOException e) {
-                    // After a client's close_notify, Jetty throws a plain IOException. Handlers know a client that has
-                    // left by this type.
+                    // After a client's close_notify, Jetty throws a plain IOException.
+                    // Handlers recognize a disconnected client only by an EofException.
                     throw new EofException(e);
                 } finally {
                     buffers.writer = null;
@@ -138,7 +139,6 @@ final class TlsConnection extends SslConnection {
     /** Makes Netty's engine answer as the JDK's does, which Jetty expects. */
     @Override
     protected SSLEngineResult unwrap(SSLEngine engine, ByteBuffer input, ByteBuffer plain) throws SSLException {
-
         SSLEngineResult result = engine.unwrap(input, plain);
         if (result.getStatus() == Status.CLOSED && !engine.isInboundDone()) {
             // Only the server has sent close_notify. Closing the socket now would reset a client that is still sending.
@@ -146,8 +146,8 @@ final class TlsConnection extends SslConnection {
                     Status.OK, HandshakeStatus.NOT_HANDSHAKING, result.bytesConsumed(), result.bytesProduced());
         }
         if (!hasDecrypted && result.getStatus() == Status.OK && result.bytesProduced() > 0) {
-            // Jetty overlooks the end of a handshake in a result without bytes, and would call each later failure one
-            // of the handshake.
+            // Jetty ignores FINISHED in a result without bytes.
+            // It would then report every later failure as an SSLHandshakeException.
             hasDecrypted = true;
             return new SSLEngineResult(
                     Status.OK, HandshakeStatus.FINISHED, result.bytesConsumed(), result.bytesProduced());

@@ -59,7 +59,8 @@ public final class ServerEngines {
                 && identities.stream()
                         .allMatch(identity -> canSign(identity.certificate().getPublicKey()));
         SSLEngine engine = (isNative ? ofBoringSsl : ofJdk).get().newEngine(ByteBufAllocator.DEFAULT);
-        // By its own order, BoringSSL would also choose the key exchange, and make some clients send their hello again.
+        // With the server's preference, BoringSSL ignores the client's key share if it prefers another group.
+        // Its HelloRetryRequest then costs a round trip (RFC 8446, section 4.1.4).
         SSLParameters clientsOrder = new SSLParameters();
         clientsOrder.setUseCipherSuitesOrder(false);
         engine.setSSLParameters(clientsOrder);
