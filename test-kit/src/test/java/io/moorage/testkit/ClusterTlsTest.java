@@ -1,5 +1,6 @@
 package io.moorage.testkit;
 
+import java.util.concurrent.Semaphore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -82,6 +83,9 @@ class ClusterTlsTest {
 
     private TestCertificates authority = new TestCertificates();
     private InProcessCluster cluster;
+
+    /** A node does not start while its key has been replaced and its certificate has not. */
+    private final Semaphore filesOfFirstNode = new Semaphore(1, true);
 
     @BeforeAll
     void start() throws Exception {
@@ -407,7 +411,15 @@ class ClusterTlsTest {
         List<Path> directories = cluster.tlsDirectories();
         for (Path tls : directories) {
             PeerRole role = tls.equals(directories.get(3)) ? PeerRole.API : PeerRole.NODE;
-            issuer.issue(tls, role.uri(CLUSTER, "default"), lifetime);
+            if (!tls.equals(directories.getFirst())) {
+                issuer.issue(tls, role.uri(CLUSTER, "default"), lifetime);
+            } else if (filesOfFirstNode.tryAcquire()) {
+                try {
+                    issuer.issue(tls, role.uri(CLUSTER, "default"), lifetime);
+                } finally {
+                    filesOfFirstNode.release();
+                }
+            }
         }
     }
 
@@ -420,10 +432,13 @@ class ClusterTlsTest {
     /** All connections of the node are new ones then. */
     private void restartNode() {
         cluster.stop(0);
+        filesOfFirstNode.acquireUninterruptibly();
         try {
             cluster.start(0);
         } catch (Exception e) {
             throw new IllegalStateException(e);
+        } finally {
+            filesOfFirstNode.release();
         }
         cluster.awaitReady("load");
     }
