@@ -205,9 +205,7 @@ public final class MountCommand extends CliCommand {
             throws MountException, InterruptedException, IOException {
         // Only the ciphers of TLS repay the optimizing compiler; see docs/development/design/runtime.md.
         List<String> jvmOptions = JavaCommand.forSmallRequests("compile_early");
-        if (!settings.access().url().startsWith("https:")) {
-            jvmOptions.addAll(JvmOptions.of("c1_alone"));
-        }
+        jvmOptions.addAll(JvmOptions.of(settings.access().url().startsWith("https:") ? "crypto_early" : "c1_alone"));
         try (MountHolder holder = MountHolder.open(state, new Events(new DaemonLauncher(state, jvmOptions), state))) {
             Thread onSignal = new Thread(() -> {
                 metrics.ifPresent(MetricsFile::delete);
