@@ -62,6 +62,7 @@ class Setup:
     variables: dict[str, str] = field(default_factory=dict)
     through_mount: bool = False
     loads: tuple[str, ...] = LOADS
+    https: bool = False
 
 
 def like_pods(limits: dict[str, int], heap_mib: int, buffers_mib: int) -> Setup:
@@ -82,29 +83,14 @@ SETUPS = {
     "small-nodes": like_pods({"node": SMALL_NODE, "supervisor": SMALL_MOVER}, SMALL_NODE * 2 // 5, SMALL_NODE // 5),
     "small-api": like_pods({"api": SMALL_API}, SMALL_API // 2, SMALL_API // 5),
     # Nodes restart under the events, so only the API server is watched.
-    "pods-tls": replace(like_pods({"api": 768}, 384, 153), loads=("events",)),
+    "pods-tls": replace(like_pods({"api": 768}, 384, 153), loads=("events",), https=True),
     "up": Setup({}, 512),
     "up-smallest": Setup({}, 128),
     "serve": Setup({"serve": 768}, None, "-XX:MaxRAM=768m"),
     "serve-smallest": Setup({"serve": 512}, None, "-XX:MaxRAM=512m"),
-    "serve-tls": Setup({"serve": 1024}, None, "-XX:MaxRAM=1g", {"MOORAGE_TLS": "true"}, loads=("crowd",)),
+    "serve-tls": Setup({"serve": 1024}, None, "-XX:MaxRAM=1g", loads=("crowd",), https=True),
     "mount": Setup({"daemon": 400}, None, through_mount=True, loads=("busy",)),
 }
-
-
-class WithTls(ObjectsAndKeys):
-    def connect(self, port: int, access_key: str, secret_key: str, *, create_bucket: bool) -> None:
-        self._access = (port, access_key, secret_key)
-        probe = Crowd(Target(self.port, port, access_key, secret_key, has_tls=True))
-        self.retry(lambda: asyncio.run(probe.send("PUT", f"/{BUCKET}/ready", b"1")))
-
-
-class ServeWithTls(WithTls, Serve):
-    pass
-
-
-class ClusterWithTls(WithTls, Operated):
-    up_options: tuple[str, ...] = ("--tls",)
 
 
 @dataclass
@@ -274,8 +260,8 @@ def load(store: ObjectsAndKeys, setup: Setup, options: argparse.Namespace, outco
 def gather_crowd(store: ObjectsAndKeys, options: argparse.Namespace, outcome: Outcome) -> None:
     for volume, settings in VOLUMES.items():
         store.run(str(options.moorage), "volume", "create", volume, *settings)
-    target = Target(store.port, *store.s3_access(), has_tls=isinstance(store, WithTls))
-    if isinstance(store, ClusterWithTls):
+    target = Target(store.port, *store.s3_access(), has_tls=store.https)
+    if isinstance(store, Operated) and store.https:
         store.pids = {name: pid for name, pid in store.pids.items() if "node" not in name}
         running = CrowdWithEvents(target, outcome.answers, outcome.faults).run_with(store, options.seed, options.seconds)
     else:
@@ -306,10 +292,11 @@ def check(setup: Setup, cores: int, directory: Path, options: argparse.Namespace
     }
     store: ObjectsAndKeys
     if setup.heap_mib:
-        store = (ClusterWithTls if "events" in setup.loads else Operated)(directory, options.port_base, options.moorage, 3, variables)
+        store = Operated(directory, options.port_base, options.moorage, 3, variables)
         store.up_options += (f"--heap={setup.heap_mib}",)
     else:
-        store = (ServeWithTls if "MOORAGE_TLS" in variables else Serve)(directory, options.port_base, options.moorage, variables)
+        store = Serve(directory, options.port_base, options.moorage, variables)
+    store.https = setup.https
     outcome = Outcome()
     loads = set(setup.loads) & set(options.loads)
     directory.mkdir()
