@@ -68,7 +68,7 @@ public final class StoreMessages {
     public static String quotaAdvice(String volume) {
         return "delete files or their noncurrent versions, abort unfinished uploads (`aws s3api list-multipart-uploads`),"
                 + " or raise quota.bytes (`moorage volume set " + volume
-                + " --quota SIZE`; on Kubernetes, the `size` of the Volume)";
+                + " --quota SIZE`; on Kubernetes, the `size` of its claim, or else of the Volume)";
     }
 
     private String retained() {
@@ -78,7 +78,7 @@ public final class StoreMessages {
     private String tooManyEntries(String remark) {
         return "volume '" + text(0) + "' holds " + text(1) + " of at most " + text(2) + " entries" + remark
                 + ": delete something or raise quota.entries (`moorage volume set " + text(0)
-                + " --quota-entries N`; on Kubernetes, the `maxEntries` of the Volume)";
+                + " --quota-entries N`; on Kubernetes, the `size` of its BucketClaim, or else the `maxEntries` of the Volume)";
     }
 
     private String alsoCounted(String kinds) {

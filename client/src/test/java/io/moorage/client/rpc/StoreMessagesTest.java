@@ -40,11 +40,11 @@ class StoreMessagesTest {
             | volume 'v' holds 943718 of at most 1048576 bytes; 3145728 more do not fit: delete something or raise quota.bytes \
             | volume 'v' holds 921.6 KiB of at most 1.0 MiB; 3.0 MiB more do not fit: delete files or their noncurrent versions, \
             abort unfinished uploads (`aws s3api list-multipart-uploads`), \
-            or raise quota.bytes (`moorage volume set v --quota SIZE`; on Kubernetes, the `size` of the Volume)
+            or raise quota.bytes (`moorage volume set v --quota SIZE`; on Kubernetes, the `size` of its claim, or else of the Volume)
             FILE_QUOTA | v 2 2 \
             | volume 'v' holds 2 of at most 2 entries: delete something or raise quota.entries \
             | volume 'v' holds 2 of at most 2 entries: delete something or raise quota.entries \
-            (`moorage volume set v --quota-entries N`; on Kubernetes, the `maxEntries` of the Volume)
+            (`moorage volume set v --quota-entries N`; on Kubernetes, the `size` of its BucketClaim, or else the `maxEntries` of the Volume)
             COMPOSED_TOO_LARGE | 'a' 2199023255552 9 1099511627776 8 \
             | 'a' would have 2199023255552 bytes in 9 extents; at most 1099511627776 bytes and 8 extents are allowed \
             | 'a' would have 2.0 TiB in 9 extents; at most 1.0 TiB and 8 extents are allowed: use fewer or smaller parts
