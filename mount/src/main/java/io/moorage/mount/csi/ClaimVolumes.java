@@ -99,7 +99,7 @@ final class ClaimVolumes {
                 && PromisedSpace.bytes(volume.getSpec().size()) < bytes) {
             synchronized (promising) {
                 checkSize(volume, bytes);
-                patchSpec(handle, "size", quantity(bytes));
+                patchSpec(volume, "size", quantity(bytes));
             }
         }
         Volume grown = awaitSize(handle, bytes);
@@ -108,10 +108,11 @@ final class ClaimVolumes {
                 : Math.max(bytes, PromisedSpace.bytes(grown.getSpec().size()));
     }
 
-    private void patchSpec(ResourceHandle handle, String field, String value) {
-        resources
-                .at(Volume.class, handle)
-                .patch(PatchContext.of(PatchType.JSON_MERGE), "{\"spec\":{\"" + field + "\":\"" + value + "\"}}");
+    /** Fails if the Volume has changed since it was read. The sidecar then repeats its call. */
+    private void patchSpec(Volume volume, String field, String value) {
+        String patch = """
+                {"metadata":{"resourceVersion":"%s"},"spec":{"%s":"%s"}}""".formatted(volume.getMetadata().getResourceVersion(), field, value);
+        resources.at(Volume.class, ResourceHandle.of(volume)).patch(PatchContext.of(PatchType.JSON_MERGE), patch);
     }
 
     /** Refuses while VolumeSnapshots need the volume. Kubernetes deletes the StorageUser and its Secret with the Volume. */
@@ -133,7 +134,7 @@ final class ClaimVolumes {
             }
             if (volume.getMetadata().getAnnotations().containsKey(VolumeMarks.RETAINED_FOR)) {
                 // The reclaim policy was Retain, and is Delete now.
-                patchSpec(handle, "deletionPolicy", "Delete");
+                patchSpec(volume, "deletionPolicy", "Delete");
             }
             resources.at(Volume.class, handle).delete();
         });

@@ -148,6 +148,9 @@ final class ClaimBinding {
         Quantity size = persistent.getSpec().getCapacity().get("storage");
         if (volume.getSpec().size() == null && size != null) {
             patch.withObject("/spec").put("size", size.toString());
+            // Only this field could replace a value that someone has set since the Volume was read.
+            patch.withObject("/metadata")
+                    .put("resourceVersion", volume.getMetadata().getResourceVersion());
         }
     }
 
@@ -159,6 +162,7 @@ final class ClaimBinding {
         } else if (user.get().getMetadata().getOwnerReferences().isEmpty()) {
             ObjectNode patch = JSON.createObjectNode();
             patch.putObject("metadata")
+                    .put("resourceVersion", user.get().getMetadata().getResourceVersion())
                     .set(
                             "ownerReferences",
                             JSON.valueToTree(desired.getMetadata().getOwnerReferences()));

@@ -153,9 +153,9 @@ public enum StatefulSetUpdate {
                 client.persistentVolumeClaims()
                         .inNamespace(claim.getMetadata().getNamespace())
                         .withName(claim.getMetadata().getName())
-                        .patch(
-                                PatchContext.of(PatchType.JSON_MERGE),
-                                "{\"spec\":{\"resources\":{\"requests\":{\"storage\":\"" + size + "\"}}}}");
+                        .patch(PatchContext.of(PatchType.JSON_MERGE), """
+{"metadata":{"resourceVersion":"%s"},"spec":{"resources":{"requests":{"storage":"%s"}}}}""".formatted(
+                                        claim.getMetadata().getResourceVersion(), size));
             } catch (KubernetesClientException e) {
                 throw ServerSideApply.isRefusal(e) ? ServerSideApply.rejection(claim, e) : e;
             }
