@@ -212,13 +212,25 @@ expect 200 "$of_files" "$mounted/one" '-T /tmp/large'
 as_team "$shop" delete persistentvolumeclaim files >/dev/null
 expect 403 "$of_files" "$mounted/one"
 
-step "withdrawal ends the keys, and deletes nothing"
+step "withdrawal warns, suspends the keys, and deletes nothing"
+warning() { k patch storagecluster main --type merge --dry-run=server --patch "{\"spec\": {\"bucketClaims\": [$1]}}" 2>&1 >/dev/null; }
+equal "the warning for another limit" "$(warning "${listed/100Gi/200Gi}, ${selected/10Mi/20Mi}")" ""
+grep -q "no longer lists $shop;" <(warning "$selected") || die "kubectl does not warn of a lost namespace"
+grep -q "loses a namespaceSelector" <(warning "$listed") || die "kubectl does not warn of a lost selector"
 rules "$listed"
 expect 403 "$greedy" "$blog.pages/one"
 rules "$listed, $selected"
 shows "$blog" pages PublicNotAllowed
-greedy=$(key_of "$blog" pages)
 expect 200 "$greedy" "$blog.pages/one"
+
+step "a quota refuses the Secret"
+kubectl create quota secrets --namespace "$shop" --hard secrets=0 >/dev/null
+wait_for 30 "the quota is counted" kubectl wait --namespace "$shop" quota/secrets --for 'jsonpath={.status.used.secrets}' --timeout 5s
+claim "$shop" second 'size: 1Gi, deletionPolicy: Delete'
+shows "$shop" second RejectedByKubernetes
+kubectl delete quota secrets --namespace "$shop" >/dev/null
+shows "$shop" second Applied
+as_team "$shop" delete bucketclaim second >/dev/null
 
 step "namespaces are deleted without an operator, and only the listed one inherits"
 kubectl --namespace "$system" scale deployment "$release" --replicas 0 >/dev/null

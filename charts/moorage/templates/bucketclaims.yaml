@@ -39,6 +39,52 @@ rules:
     resources: [bucketclaims]
     verbs: [{{ $verbs }}]
 {{- end }}
+---
+# A merge patch, or an older manifest, replaces the whole list of rules. This policy makes kubectl warn when that drops a namespace.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}-withdrawals
+  labels:
+    {{- include "moorage.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+      - apiGroups: [moorage.io]
+        apiVersions: ["*"]
+        resources: [storageclusters]
+        operations: [UPDATE]
+  variables:
+    - name: after
+      expression: object.spec.?bucketClaims.orValue([])
+    - name: changed
+      expression: oldObject.spec.?bucketClaims.orValue([]).filter(rule, !(rule in variables.after))
+    - name: lost
+      expression: >-
+        variables.changed.map(rule, rule.?namespaces.orValue([])
+        .filter(name, !variables.after.exists(kept, name in kept.?namespaces.orValue([]))).join(', ')).filter(names, names != '')
+  validations:
+    - expression: size(variables.lost) == 0
+      messageExpression: >-
+        'spec.bucketClaims no longer lists ' + variables.lost.join(', ')
+        + '; unless a selector matches them, their keys are suspended and their buckets are private until you add a rule again'
+    - expression: >-
+        variables.changed.all(rule, !has(rule.namespaceSelector)
+        || variables.after.exists(kept, has(kept.namespaceSelector) && kept.namespaceSelector == rule.namespaceSelector))
+      message: >-
+        spec.bucketClaims loses a namespaceSelector; the keys of the namespaces that no rule matches any more are suspended,
+        and their buckets are private, until you add a rule again
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}-withdrawals
+  labels:
+    {{- include "moorage.labels" . | nindent 4 }}
+spec:
+  policyName: {{ $name }}-withdrawals
+  validationActions: [Warn]
 {{- with include "moorage.watchNamespaces" . | fromJsonArray }}
 ---
 # RBAC cannot confine the operator to the Secrets that it has created. Without this policy, an attacker who controls the operator could

@@ -113,7 +113,11 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
         if (context.isPrimaryResourceDeleted()
                 || claim.isMarkedForDeletion()
                 || namespace.filter(HasMetadata::isMarkedForDeletion).isPresent()) {
-            releaseDeleted(claim, cluster, context.isPrimaryResourceFinalStateUnknown());
+            boolean isWithdrawn = namespace.isPresent()
+                    && cluster.filter(found ->
+                                    ClaimPermit.find(found, namespace.get()).isEmpty())
+                            .isPresent();
+            releaseDeleted(claim, isWithdrawn || context.isPrimaryResourceFinalStateUnknown());
             release.stopFollowing(claim);
             return UpdateControl.noUpdate();
         }
@@ -127,7 +131,7 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
                 cluster.filter(found -> found.unreadable().isEmpty());
         Optional<ClaimPermit> permit = readable.flatMap(found -> ClaimPermit.find(found, namespace.get()));
         if (readable.isPresent() && permit.isEmpty()) {
-            release.keepAll(objectsOf(claim));
+            release.withdrawAll(claim, objectsOf(claim).filter(object -> isUsedBy(object, claim)));
         }
         if (claim.unreadable().isPresent() || isOfAnotherOperator(claim)) {
             return UpdateControl.noUpdate();
@@ -163,22 +167,17 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
                         .isEmpty();
     }
 
-    private void releaseDeleted(BucketClaim claim, Optional<StorageCluster> cluster, boolean isOutdated) {
+    /** With {@code keepsData}, the claim's deletionPolicy has no effect. */
+    private void releaseDeleted(BucketClaim claim, boolean keepsData) {
         boolean takesEvents = parts().caches()
                 .namespace(claim)
                 .filter(namespace -> !namespace.isMarkedForDeletion())
                 .isPresent();
-        // The caches may lack what the last round has created.
-        Stream<HasMetadata> listed = cluster.stream()
-                .flatMap(found -> release
-                        .list(
-                                found.getMetadata().getNamespace(),
-                                ClaimMark.NAMESPACE_LABEL + "="
-                                        + claim.getMetadata().getNamespace())
-                        .stream());
-        Stream.concat(objectsOf(claim), listed.filter(object -> isNamedAfter(object, claim)))
+        Stream.concat(
+                        objectsOf(claim),
+                        release.readRecent(claim).stream().filter(object -> isNamedAfter(object, claim)))
                 .forEach(object -> {
-                    DeletionPolicy last = isUsedBy(object, claim) && !isOutdated
+                    DeletionPolicy last = isUsedBy(object, claim) && !keepsData
                             ? claim.getSpec().deletionPolicy()
                             : DeletionPolicy.RETAIN;
                     if (release.release(object, last) && takesEvents) {
@@ -214,7 +213,8 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
                 "there is no StorageCluster " + claim.getSpec().clusterRef().name() + " in namespace "
                         + claim.getSpec().clusterRef().namespace() + " that admits claims of namespace "
                         + claim.getMetadata().getNamespace()
-                        + "; check spec.clusterRef, or ask an administrator for a rule in its spec.bucketClaims");
+                        + "; check spec.clusterRef, or ask an administrator for a rule in its spec.bucketClaims."
+                        + " A suspended key of the claim works again with such a rule");
     }
 
     private void provide(BucketClaim claim, ClaimPermit permit, ClaimReport report) {

@@ -80,6 +80,7 @@ final class ClaimAdmission {
                             claim.getMetadata().getUid())) {
                 throw postponed();
             }
+            release.noteBinding(claim);
             return binding.make();
         } finally {
             lock.unlock();

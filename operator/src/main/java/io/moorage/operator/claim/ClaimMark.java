@@ -3,11 +3,13 @@ package io.moorage.operator.claim;
 import com.google.common.base.Ascii;
 import com.google.common.base.CharMatcher;
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.moorage.crds.BucketClaim;
 import io.moorage.crds.VolumeMarks;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.protocol.Hashes;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -24,6 +26,9 @@ record ClaimMark(String namespace, String name, String namespaceUid) {
 
     /** Annotation: the UID of the claim. The Volume of a kept bucket lacks it. */
     static final String CLAIM_UID = "moorage.io/claim-uid";
+
+    /** Annotation of a Volume whose namespace has no rule, and of a StorageUser that the operator has suspended for that reason. */
+    static final String WITHDRAWN = "moorage.io/claim-withdrawn";
 
     private static final int MAX_NAME = 63;
     private static final int MAX_PART = 20;
@@ -43,6 +48,10 @@ record ClaimMark(String namespace, String name, String namespaceUid) {
         return CustomResources.annotations(object).getOrDefault(CLAIM_UID, "");
     }
 
+    static boolean isWithdrawn(HasMetadata object) {
+        return CustomResources.annotations(object).containsKey(WITHDRAWN);
+    }
+
     /**
      * Returns NAMESPACE.NAME. Neither part can contain a dot, so no two claims get the same name. A name that is too long is shortened and
      * gets a hash after a second dot, which no other claim can spell.
@@ -54,11 +63,17 @@ record ClaimMark(String namespace, String name, String namespaceUid) {
 
     /** Each claim gets a new user, so that nothing of an ended key can return. So does a claim that gives up its key for tokens. */
     static String userName(BucketClaim claim) {
-        return shortened(
-                claim.getMetadata().getNamespace(),
-                claim.getMetadata().getName(),
-                claim.getMetadata().getUid() + "/"
-                        + claim.getSpec().serviceAccounts().isEmpty());
+        return userName(claim, claim.getSpec().serviceAccounts().isEmpty());
+    }
+
+    /** Returns all names that the claim's user can have had. */
+    static List<String> userNames(BucketClaim claim) {
+        return List.of(userName(claim, true), userName(claim, false));
+    }
+
+    private static String userName(BucketClaim claim, boolean hasKey) {
+        ObjectMeta metadata = claim.getMetadata();
+        return shortened(metadata.getNamespace(), metadata.getName(), metadata.getUid() + "/" + hasKey);
     }
 
     private static String shortened(String namespace, String name, String hashed) {

@@ -6,6 +6,7 @@ import com.google.common.util.concurrent.Striped;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
+import io.fabric8.kubernetes.client.dsl.Resource;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.fabric8.kubernetes.client.informers.cache.Cache;
@@ -28,12 +29,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.Lock;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Ends the access of claims: deletes the StorageUser, makes the bucket private, and keeps or deletes the Volume.
+ * Ends the access of claims: deletes the StorageUser, makes the bucket private, and keeps or deletes the Volume. The claim of a namespace
+ * without a rule keeps both, and its user is suspended.
  *
  * <p>Claims have no finalizer, so that their deletion never waits for the operator. To notice the deletions that it has missed, this class
  * is also a reconciler of StorageClusters. It changes nothing in them. Thread-safe.
@@ -53,6 +56,9 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
     /** The UIDs of the claims whose own rounds will handle their deletion, by NAMESPACE/NAME. Only those rounds know the last policy. */
     private final Map<String, String> followed = new ConcurrentHashMap<>();
 
+    /** The UIDs of the claims for which this process may have created or bound something. */
+    private final Set<String> bound = ConcurrentHashMap.newKeySet();
+
     public ClaimRelease(KubernetesClient kubernetes) {
         this.kubernetes = kubernetes;
     }
@@ -63,11 +69,39 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
     }
 
     void follow(BucketClaim claim) {
-        followed.put(Cache.metaNamespaceKeyFunc(claim), claim.getMetadata().getUid());
+        String uid = claim.getMetadata().getUid();
+        String former = followed.put(Cache.metaNamespaceKeyFunc(claim), uid);
+        if (former != null && !former.equals(uid)) {
+            bound.remove(former);
+        }
+    }
+
+    /** To be called before anything is created or bound for the claim. */
+    void noteBinding(BucketClaim claim) {
+        bound.add(claim.getMetadata().getUid());
+    }
+
+    /** Asks Kubernetes for the users and then the Volume of a claim, if the caches may lack what its rounds have written. */
+    List<HasMetadata> readRecent(BucketClaim claim) {
+        if (!bound.contains(claim.getMetadata().getUid())) {
+            return List.of();
+        }
+        String namespace = claim.getSpec().clusterRef().namespace();
+        String bucket = ClaimMark.bucketName(
+                claim.getMetadata().getNamespace(), claim.getMetadata().getName());
+        return Stream.<Resource<? extends HasMetadata>>concat(
+                        ClaimMark.userNames(claim).stream()
+                                .map(kubernetes.resources(StorageUser.class).inNamespace(namespace)::withName),
+                        Stream.of(kubernetes
+                                .resources(Volume.class)
+                                .inNamespace(namespace)
+                                .withName(bucket)))
+                .<HasMetadata>flatMap(resource -> Stream.ofNullable(resource.get()))
+                .toList();
     }
 
     void stopFollowing(BucketClaim claim) {
-        followed.remove(Cache.metaNamespaceKeyFunc(claim));
+        Optional.ofNullable(followed.remove(Cache.metaNamespaceKeyFunc(claim))).ifPresent(bound::remove);
     }
 
     @Override
@@ -100,13 +134,44 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
 
     /**
      * Releases objects, and keeps their data. That is also right for a claim whose deletion the operator has missed, because the team may
-     * have set Retain just before. One refusal does not hold up the other objects.
+     * have set Retain just before.
      */
     void keepAll(Stream<HasMetadata> objects) {
+        changeAll(objects, object -> release(object, DeletionPolicy.RETAIN));
+    }
+
+    /** Suspends users, and makes buckets private and safe from deletion, until a rule admits their namespace again. */
+    void withdrawAll(BucketClaim claim, Stream<HasMetadata> objects) {
+        changeAll(objects, object -> {
+            if (object instanceof StorageUser user) {
+                suspend(claim, user);
+            } else if (object instanceof Volume volume
+                    && (!ClaimMark.isWithdrawn(volume) || PublicPolicy.isIn(volume))) {
+                ObjectNode patch = privateWith(DeletionPolicy.RETAIN, volume);
+                patch.withObject("/metadata/annotations").put(ClaimMark.WITHDRAWN, "true");
+                patch(volume, patch);
+            }
+        });
+    }
+
+    /** The team can still revoke its key. An administrator's suspension gets no mark, and so outlasts the withdrawal. */
+    private void suspend(BucketClaim claim, StorageUser user) {
+        ObjectNode patch = ClaimedUsers.rotationPatch(claim, user);
+        if (!Boolean.TRUE.equals(user.getSpec().suspended())) {
+            patch.withObject("/spec").put("suspended", true);
+            patch.withObject("/metadata/annotations").put(ClaimMark.WITHDRAWN, "true");
+        }
+        if (!patch.isEmpty()) {
+            patch(user, patch);
+        }
+    }
+
+    /** One refusal does not hold up the other objects. */
+    private static void changeAll(Stream<HasMetadata> objects, Consumer<HasMetadata> change) {
         KubernetesClientException failure = null;
         for (HasMetadata object : objects.toList()) {
             try {
-                release(object, DeletionPolicy.RETAIN);
+                change.accept(object);
             } catch (KubernetesClientException e) {
                 failure = e;
             }
@@ -143,14 +208,12 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
     }
 
     private boolean releaseVolume(Volume volume, DeletionPolicy policy) {
-        boolean isKept = policy == DeletionPolicy.RETAIN;
-        ObjectNode patch = JsonNodeFactory.instance.objectNode();
-        patch.withObject("/spec").put("deletionPolicy", isKept ? "Retain" : "Delete");
-        if (PublicPolicy.isIn(volume)) {
-            patch.withObject("/spec").put("policy", PublicPolicy.without(volume));
-        }
+        boolean isKept = policy == DeletionPolicy.RETAIN || ClaimMark.isWithdrawn(volume);
+        ObjectNode patch = privateWith(isKept ? DeletionPolicy.RETAIN : DeletionPolicy.DELETE, volume);
         if (isKept) {
-            patch.withObject("/metadata/annotations").putNull(ClaimMark.CLAIM_UID);
+            patch.withObject("/metadata/annotations")
+                    .putNull(ClaimMark.CLAIM_UID)
+                    .putNull(ClaimMark.WITHDRAWN);
         }
         patch(volume, patch);
         if (!isKept) {
@@ -159,9 +222,20 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
         return isKept;
     }
 
-    /** Merges a patch into an object, and fails if a namesake has replaced the object. */
+    /** Returns a patch that sets the deletion policy, and takes back publicRead. */
+    private static ObjectNode privateWith(DeletionPolicy policy, Volume volume) {
+        ObjectNode patch = JsonNodeFactory.instance.objectNode();
+        patch.withObject("/spec").put("deletionPolicy", policy == DeletionPolicy.RETAIN ? "Retain" : "Delete");
+        if (PublicPolicy.isIn(volume)) {
+            patch.withObject("/spec").put("policy", PublicPolicy.without(volume));
+        }
+        return patch;
+    }
+
+    /** Merges a patch into an object. Kubernetes answers 409 if the object has changed since it was read. */
     <R extends HasMetadata> R patch(R object, ObjectNode patch) {
-        patch.withObject("/metadata").put("uid", object.getMetadata().getUid());
+        patch.withObject("/metadata")
+                .put("resourceVersion", object.getMetadata().getResourceVersion());
         return kubernetes.resource(object).patch(PatchContext.of(PatchType.JSON_MERGE), patch.toString());
     }
 }

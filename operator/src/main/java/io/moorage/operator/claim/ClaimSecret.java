@@ -12,10 +12,12 @@ import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.crds.BucketClaim;
 import io.moorage.crds.StorageUser;
+import io.moorage.operator.cluster.resources.ServerSideApply;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.Names;
 import io.moorage.protocol.errors.Reason;
 import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -34,6 +36,9 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class ClaimSecret {
     static final String LABEL = "moorage.io/bucket-claim";
+
+    /** Velero restores Secrets before claims, so a restored pod would read the key of the original claim. */
+    private static final String NOT_IN_BACKUPS = "velero.io/exclude-from-backup";
 
     /** Where pods mount the CA certificate and the token. */
     private static final String DIRECTORY = "/var/run/moorage/";
@@ -56,7 +61,7 @@ final class ClaimSecret {
                 .withNewMetadata()
                 .withName(name)
                 .withNamespace(claim.getMetadata().getNamespace())
-                .withLabels(Map.of(LABEL, name, Names.MANAGED_BY, Names.OPERATOR))
+                .withLabels(Map.of(LABEL, name, Names.MANAGED_BY, Names.OPERATOR, NOT_IN_BACKUPS, "true"))
                 .withOwnerReferences(new OwnerReferenceBuilder()
                         .withApiVersion(claim.getApiVersion())
                         .withKind(claim.getKind())
@@ -88,12 +93,15 @@ final class ClaimSecret {
                     encode("arn:aws:iam::000000000000:role/"
                             + user.getMetadata().getName()));
             entries.put("AWS_WEB_IDENTITY_TOKEN_FILE", encode(DIRECTORY + "token"));
+            // Some libraries ignore AWS_ENDPOINT_URL when they sign in, and would send the token to Amazon.
+            entries.put("AWS_ENDPOINT_URL_STS", ofUser.getOrDefault("endpoint", ""));
         }
         // The entry is empty if clients trust a public CA. A pod that mounts it could not start without it.
         entries.put(TRUSTED, ofUser.getOrDefault(TRUSTED, ""));
         if (ofUser.containsKey(TRUSTED)) {
-            entries.put("AWS_CA_BUNDLE", encode(DIRECTORY + TRUSTED));
-            entries.put("MOORAGE_CA_FILE", encode(DIRECTORY + TRUSTED));
+            for (String variable : List.of("AWS_CA_BUNDLE", "MOORAGE_CA_FILE", "NODE_EXTRA_CA_CERTS")) {
+                entries.put(variable, encode(DIRECTORY + TRUSTED));
+            }
         }
         return entries;
     }
@@ -125,6 +133,11 @@ final class ClaimSecret {
         try {
             return kubernetes.resource(desired).create().getMetadata().getUid();
         } catch (KubernetesClientException e) {
+            if (e.getCode() == HTTP_FORBIDDEN) {
+                // Kubernetes checks the quota before it finds that the Secret exists.
+                Optional<String> replaced = !mayRead && isPolicyInForce() ? replace("") : Optional.empty();
+                return replaced.orElseThrow(() -> notCreated(e));
+            }
             if (e.getCode() != HTTP_CONFLICT || mayRead) {
                 throw e;
             }
@@ -186,6 +199,13 @@ final class ClaimSecret {
 
     private IllegalStateException changed() {
         return new IllegalStateException("Secret " + name() + " was deleted while the operator replaced it");
+    }
+
+    private ClaimRefusedException notCreated(KubernetesClientException refusal) {
+        return new ClaimRefusedException(
+                Reason.REJECTED_BY_KUBERNETES,
+                "Kubernetes refuses to create Secret " + name() + ": " + ServerSideApply.describe(refusal)
+                        + "; make room in the namespace's ResourceQuota if that is the cause, or ask an administrator");
     }
 
     private ClaimRefusedException notOurs() {

@@ -210,25 +210,29 @@ final class ClaimedBuckets {
         return release.patch(volume, patch);
     }
 
-    /** Applies everything but the size. It leaves a policy alone that an administrator has written. */
+    /** Applies everything but the size. It keeps the statements that an administrator has written into the policy. */
     private Volume follow(Volume volume, BucketClaim claim, ClaimPermit permit, List<Explanation> unmet) {
         boolean isPublic = claim.getSpec().publicRead() && mayBePublic(volume, permit);
         if (claim.getSpec().publicRead() && !isPublic) {
-            unmet.add(new Explanation(
-                    Reason.PUBLIC_NOT_ALLOWED,
-                    "spec.publicRead is true, but the StorageCluster does not allow that for this bucket; set it to"
-                            + " false, or ask an administrator for allowPublicRead"));
+            unmet.add(
+                    new Explanation(
+                            Reason.PUBLIC_NOT_ALLOWED,
+                            "spec.publicRead is true, but the StorageCluster does not allow that for this bucket; set it to"
+                                    + " false, or ask an administrator for allowPublicRead, and for a policy of the bucket without another Allow"));
         }
         Map<String, @Nullable Object> spec = new HashMap<>();
         if (isPublic != PublicPolicy.isIn(volume)) {
-            spec.put("policy", isPublic ? PublicPolicy.of(volume) : PublicPolicy.without(volume));
+            spec.put("policy", isPublic ? PublicPolicy.with(volume) : PublicPolicy.without(volume));
         }
         if (volume.getSpec().deletionPolicy() != claim.getSpec().deletionPolicy()) {
             spec.put("deletionPolicy", claim.getSpec().deletionPolicy());
         }
-        return spec.isEmpty()
-                ? volume
-                : release.patch(volume, JSON.createObjectNode().set("spec", JSON.valueToTree(spec)));
+        if (spec.isEmpty() && !ClaimMark.isWithdrawn(volume)) {
+            return volume;
+        }
+        ObjectNode patch = JSON.createObjectNode().set("spec", JSON.valueToTree(spec));
+        patch.withObject("/metadata/annotations").putNull(ClaimMark.WITHDRAWN);
+        return release.patch(volume, patch);
     }
 
     private static boolean mayBePublic(Volume volume, ClaimPermit permit) {
@@ -241,7 +245,7 @@ final class ClaimedBuckets {
                         .isPresent();
         return Boolean.TRUE.equals(permit.rule().allowPublicRead())
                 && !isBlocked
-                && (volume.getSpec().policy() == null || PublicPolicy.isIn(volume));
+                && (PublicPolicy.isIn(volume) || PublicPolicy.mayBeAddedTo(volume));
     }
 
     private Volume enlarge(Volume volume, BucketClaim claim) {

@@ -47,12 +47,12 @@ final class ClaimedUsers {
         StorageUser desired = desired(claim, permit, volume);
         Optional<StorageUser> cached = caches.user(permit, ClaimMark.userName(claim));
         if (cached.isPresent()) {
-            return follow(cached.get(), desired);
+            return follow(claim, cached.get(), desired);
         }
         // The bucket of a claim is counted in place of its user.
         return claim.getSpec().source() == null
-                ? admission.confirm(claim, permit, () -> create(desired))
-                : admission.admit(claim, permit, ledger -> create(desired));
+                ? admission.confirm(claim, permit, () -> create(claim, desired))
+                : admission.admit(claim, permit, ledger -> create(claim, desired));
     }
 
     private static StorageUser desired(BucketClaim claim, ClaimPermit permit, Volume volume) {
@@ -63,14 +63,10 @@ final class ClaimedUsers {
                 source == null || source.access() == SourceAccess.READ_WRITE ? Access.READ_WRITE : Access.READ_ONLY,
                 source == null ? null : source.prefix());
         Map<String, String> annotations = new HashMap<>(permit.mark(claim).annotations(claim));
-        String asked = CustomResources.annotations(claim).get(Moorage.ROTATE_ANNOTATION);
-        if (asked != null) {
-            // The team's text may be very long, and the status of the user repeats the value.
-            String rotation =
-                    (asked.startsWith(Moorage.REVOKE_PREFIX) ? Moorage.REVOKE_PREFIX : "") + DerivedNames.hash(asked);
+        rotation(claim).ifPresent(rotation -> {
             annotations.put(CLAIM_ROTATION, rotation);
             annotations.put(Moorage.ROTATE_ANNOTATION, rotation);
-        }
+        });
         user.getMetadata().setLabels(permit.mark(claim).labels());
         user.getMetadata().setAnnotations(annotations);
         user.setSpec(StorageUserSpecBuilder.builder(user.getSpec())
@@ -81,20 +77,32 @@ final class ClaimedUsers {
         return user;
     }
 
-    private StorageUser create(StorageUser desired) {
-        StorageUser present = kubernetes.resource(desired).get();
-        return present == null ? kubernetes.resource(desired).create() : follow(present, desired);
+    /** The team's text may be very long, and the status of the user repeats the value. So the user gets a hash. */
+    private static Optional<String> rotation(BucketClaim claim) {
+        return Optional.ofNullable(CustomResources.annotations(claim).get(Moorage.ROTATE_ANNOTATION))
+                .map(asked -> (asked.startsWith(Moorage.REVOKE_PREFIX) ? Moorage.REVOKE_PREFIX : "")
+                        + DerivedNames.hash(asked));
     }
 
-    private StorageUser follow(StorageUser user, StorageUser desired) {
+    /** Returns a patch that passes a new rotation of the claim on to its user; an empty one if there is none. */
+    static ObjectNode rotationPatch(BucketClaim claim, StorageUser user) {
         ObjectNode patch = JSON.createObjectNode();
-        String rotation = CustomResources.annotations(desired).get(CLAIM_ROTATION);
-        if (rotation != null
-                && !rotation.equals(CustomResources.annotations(user).get(CLAIM_ROTATION))) {
-            patch.withObject("/metadata/annotations")
-                    .put(CLAIM_ROTATION, rotation)
-                    .put(Moorage.ROTATE_ANNOTATION, rotation);
-        }
+        rotation(claim)
+                .filter(rotation ->
+                        !rotation.equals(CustomResources.annotations(user).get(CLAIM_ROTATION)))
+                .ifPresent(rotation -> patch.withObject("/metadata/annotations")
+                        .put(CLAIM_ROTATION, rotation)
+                        .put(Moorage.ROTATE_ANNOTATION, rotation));
+        return patch;
+    }
+
+    private StorageUser create(BucketClaim claim, StorageUser desired) {
+        StorageUser present = kubernetes.resource(desired).get();
+        return present == null ? kubernetes.resource(desired).create() : follow(claim, present, desired);
+    }
+
+    private StorageUser follow(BucketClaim claim, StorageUser user, StorageUser desired) {
+        ObjectNode patch = rotationPatch(claim, user);
         if (!user.getSpec().grants().equals(desired.getSpec().grants())
                 || !user.getSpec().subjects().equals(desired.getSpec().subjects())
                 || !user.getMetadata()
@@ -109,6 +117,17 @@ final class ClaimedUsers {
                             "grants", JSON.valueToTree(desired.getSpec().grants()))
                     .set("subjects", JSON.valueToTree(desired.getSpec().subjects()));
         }
+        if (patch.isEmpty() && ClaimMark.isWithdrawn(user) && !awaitsRevocation(user)) {
+            patch.withObject("/metadata/annotations").putNull(ClaimMark.WITHDRAWN);
+            patch.withObject("/spec").put("suspended", false);
+        }
         return patch.isEmpty() ? user : release.patch(user, patch);
+    }
+
+    /** A key that was revoked during a withdrawal must not work again. */
+    private static boolean awaitsRevocation(StorageUser user) {
+        String asked = CustomResources.annotations(user).getOrDefault(Moorage.ROTATE_ANNOTATION, "");
+        return asked.startsWith(Moorage.REVOKE_PREFIX)
+                && (user.getStatus() == null || !asked.equals(user.getStatus().rotation()));
     }
 }

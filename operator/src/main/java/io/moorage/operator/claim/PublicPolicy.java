@@ -18,11 +18,29 @@ final class PublicPolicy {
 
     private PublicPolicy() {}
 
-    /** Returns a policy that has only this statement. */
-    static String of(Volume volume) {
-        return """
-                {"Version":"2012-10-17","Statement":[{"Sid":"%s","Effect":"Allow","Principal":"*",\
-                "Action":"s3:GetObject","Resource":"arn:aws:s3:::%s/*"}]}""".formatted(SID, volume.getMetadata().getName());
+    /** Whether the policy only denies. An administrator who has written an Allow has chosen who may read. */
+    static boolean mayBeAddedTo(Volume volume) {
+        JsonNode policy = read(volume);
+        return policy.isObject()
+                && statements(policy).stream()
+                        .allMatch(each -> each.path("Effect").asText().equals("Deny"));
+    }
+
+    /** Returns the Volume's policy with this statement added. */
+    static String with(Volume volume) {
+        ObjectNode policy = volume.getSpec().policy() == null
+                ? JSON.createObjectNode().put("Version", "2012-10-17")
+                : (ObjectNode) read(volume);
+        List<JsonNode> others = statements(policy);
+        policy.putArray("Statement")
+                .addAll(others)
+                .addObject()
+                .put("Sid", SID)
+                .put("Effect", "Allow")
+                .put("Principal", "*")
+                .put("Action", "s3:GetObject")
+                .put("Resource", "arn:aws:s3:::" + volume.getMetadata().getName() + "/*");
+        return policy.toString();
     }
 
     static boolean isIn(Volume volume) {

@@ -5,6 +5,7 @@ import static io.moorage.it.claims.ClaimCluster.patch;
 import static io.moorage.it.claims.ClaimCluster.soon;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Iterables;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.NamespaceBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
@@ -42,6 +43,7 @@ final class ClaimScene {
     final List<Team> teams;
 
     final List<Key> endedKeys = new ArrayList<>();
+    final List<Key> suspendedKeys = new ArrayList<>();
     private final Key platform;
 
     ClaimScene(ClaimCluster cluster) {
@@ -111,6 +113,17 @@ final class ClaimScene {
         return kubernetes.resources(Volume.class).inNamespace(NAMESPACE).withName(bucket.name);
     }
 
+    Resource<StorageUser> user(Team team, String name) {
+        String uid = claim(team, name).get().getMetadata().getUid();
+        return kubernetes
+                .resources(StorageUser.class)
+                .inNamespace(NAMESPACE)
+                .resources()
+                .filter(user -> user.item().getMetadata().getAnnotations().containsValue(uid))
+                .findFirst()
+                .orElseThrow();
+    }
+
     void createClaim(Team team, String name, String fields) {
         cluster.create(
                 BucketClaim.class,
@@ -160,6 +173,7 @@ final class ClaimScene {
             bucket.name = Key.entry(secret, "BUCKET_NAME");
         }
         assertThat(Key.entry(secret, "BUCKET_NAME")).isEqualTo(bucket.name);
+        assertThat(secret.getMetadata().getLabels()).containsEntry("velero.io/exclude-from-backup", "true");
         String plain = team.namespace + "." + claim.bucket;
         assertThat(bucket.name).hasSizeLessThanOrEqualTo(63).startsWith(plain.length() > 63 ? team.namespace : plain);
     }
@@ -183,9 +197,9 @@ final class ClaimScene {
                 checkShare(team);
                 assertThat(secret(team, OWN_SECRET).get().getData()).containsOnlyKeys("own");
             }
-            for (Key key : endedKeys) {
+            for (Key key : Iterables.concat(endedKeys, suspendedKeys)) {
                 assertThat(key.rest("GET", "/storage/whoami", "").statusCode())
-                        .as("ended key %s", key)
+                        .as("ended or suspended key %s", key)
                         .isEqualTo(401);
             }
         });

@@ -7,7 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
+import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
+import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.crds.BucketClaim;
+import io.moorage.crds.StorageUser;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.it.claims.Team.Bucket;
@@ -16,7 +21,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -53,6 +60,10 @@ final class ClaimSteps {
                 Map.entry("delete and claim again", this::claimAgain),
                 Map.entry("create the namespace again", this::recreateNamespace),
                 Map.entry("withdraw", this::withdraw),
+                Map.entry("withdraw, and revoke", this::revokeWhileWithdrawn),
+                Map.entry("withdraw, and delete", this::deleteWhileWithdrawn),
+                Map.entry("withdraw a suspended user", this::withdrawSuspended),
+                Map.entry("deny while the team goes private", this::denyWhileToggling),
                 Map.entry("change the limit", this::changeLimit),
                 Map.entry("delete without an operator", this::deleteUnseen),
                 Map.entry("restore", this::restore));
@@ -303,6 +314,9 @@ final class ClaimSteps {
                             scene.secret(team, name)::get,
                             found -> found.getData().containsKey("AWS_ROLE_ARN"));
             assertThat(secret.getData()).doesNotContainKeys("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY");
+            assertThat(Key.entry(secret, "AWS_ENDPOINT_URL_STS"))
+                    .startsWith("http")
+                    .isEqualTo(Key.entry(secret, "AWS_ENDPOINT_URL"));
             scene.endedKeys.add(Key.ofClaim(secret));
             scene.check();
             patch(scene.claim(team, name), "{'spec': {'serviceAccounts': null}}");
@@ -335,19 +349,112 @@ final class ClaimSteps {
             setDelete(team, name);
             patch(scene.claim(team, name), "{'metadata': {'annotations': {'moorage.io/pause': 'true'}}}");
         });
+        whileWithdrawn(team, () -> {});
+    }
+
+    /** Removes the team's rule for the time of an action. The claims that are left have their former keys afterwards. */
+    private void whileWithdrawn(Team team, Runnable action) {
+        Map<String, Key> keys = new TreeMap<>();
         scene.writeRules(scene.teams.stream().filter(other -> other != team).toList());
         team.buckets.values().forEach(bucket -> bucket.isPublic = false);
         team.claims.forEach((name, claim) -> {
             scene.awaitReason(team, name, "NamespaceNotAllowed");
-            scene.endedKeys.add(claim.key);
+            Optional.ofNullable(claim.key).ifPresent(key -> keys.put(name, key));
             claim.key = null;
         });
+        scene.suspendedKeys.addAll(keys.values());
         scene.check();
+        action.run();
         scene.writeRules(scene.teams);
+        scene.suspendedKeys.removeAll(keys.values());
         team.claims.forEach((name, claim) -> {
-            scene.awaitNewKey(team, name);
+            claim.key = keys.get(name);
             team.buckets.get(claim.bucket).isPublic |= claim.asksPublic;
         });
+    }
+
+    private void revokeWhileWithdrawn(Team team) {
+        owner(team).ifPresent(name -> {
+            scene.endedKeys.add(team.claims.get(name).key);
+            Resource<StorageUser> user = scene.user(team, name);
+            whileWithdrawn(team, () -> {
+                String before = user.require().getStatus().accessKeyId();
+                patch(
+                        scene.claim(team, name),
+                        "{'metadata': {'annotations': {'moorage.io/rotate': 'revoke-" + UUID.randomUUID() + "'}}}");
+                soon().until(() -> !user.require().getStatus().accessKeyId().equals(before));
+                patch(scene.claim(team, name), "{'metadata': {'annotations': {'moorage.io/rotate': null}}}");
+            });
+            scene.awaitNewKey(team, name);
+        });
+    }
+
+    /** A team that is locked out cannot delete its data. */
+    private void deleteWhileWithdrawn(Team team) {
+        owner(team).ifPresent(name -> {
+            setDelete(team, name);
+            scene.awaitReason(team, name, WORKING);
+            Claim claim = team.claims.get(name);
+            Key key = claim.key;
+            whileWithdrawn(team, () -> {
+                scene.claim(team, name).delete();
+                claim.key = key;
+                claim.deletes = false;
+                forget(team, name);
+                Resource<Volume> volume = scene.volume(team.buckets.get(name));
+                soon().until(() ->
+                        !volume.require().getMetadata().getAnnotations().containsKey("moorage.io/claim-uid"));
+            });
+            dropAccesses(team, name);
+        });
+    }
+
+    private void withdrawSuspended(Team team) {
+        owner(team).ifPresent(name -> {
+            Claim claim = team.claims.get(name);
+            Key key = claim.key;
+            patch(scene.user(team, name), "{'spec': {'suspended': true}}");
+            claim.key = null;
+            scene.suspendedKeys.add(key);
+            whileWithdrawn(team, () -> {});
+            scene.awaitReason(team, name, "Suspended");
+            scene.check();
+            patch(scene.user(team, name), "{'spec': {'suspended': false}}");
+            scene.suspendedKeys.remove(key);
+            claim.key = key;
+        });
+    }
+
+    /** The platform team adds a Deny just after the team has changed publicRead. The Deny stays, and the bucket can be public again. */
+    private void denyWhileToggling(Team any) {
+        Team team = scene.teams.getFirst();
+        owner(team).ifPresent(name -> {
+            Bucket bucket = team.buckets.get(name);
+            for (int round = 0; round < 10; round++) {
+                String sid = "Hold" + round;
+                setPublic(team, name, true);
+                patch(scene.claim(team, name), "{'spec': {'publicRead': false}}");
+                String deny = """
+                        {"Version":"2012-10-17","Statement":[{"Sid":"%s","Effect":"Deny","Principal":"*","Action":"s3:GetObject",\
+                        "Resource":"arn:aws:s3:::%s/held/*"}]}""".formatted(sid, bucket.name);
+                LockSupport.parkNanos(random.nextInt(20_000_000));
+                scene.volume(bucket)
+                        .patch(
+                                PatchContext.of(PatchType.JSON_MERGE),
+                                Serialization.asJson(Map.of("spec", Map.of("policy", deny))));
+                setPublic(team, name, false);
+                assertThat(scene.volume(bucket).get().getSpec().policy()).contains(sid);
+            }
+            setPublic(team, name, true);
+            assertThat(scene.volume(bucket).get().getSpec().policy()).contains("Hold");
+        });
+    }
+
+    private void setPublic(Team team, String name, boolean isPublic) {
+        patch(scene.claim(team, name), "{'spec': {'publicRead': " + isPublic + "}}");
+        scene.awaitReason(team, name, WORKING);
+        team.claims.get(name).asksPublic = isPublic;
+        team.buckets.get(name).isPublic = isPublic;
     }
 
     private void changeLimit(Team team) {
