@@ -179,6 +179,22 @@ claim "$shop" uploads 'size: 10Gi, publicRead: true'
 expect 200 "" "$hello"
 expect 403 "" "$shop.uploads"
 
+step "the claim's CORS rules admit a page of the team"
+claim "$shop" uploads 'size: 10Gi, publicRead: true, versioning: Enabled, lifecycle: [{id: old, noncurrentDays: 7}],
+  cors: [{allowedMethods: [PUT], allowedOrigins: ["https://shop.example"]}]'
+preflight='-X OPTIONS -H Access-Control-Request-Method:PUT -H Origin:https://'
+expect 200 "" "$hello" "${preflight}shop.example"
+expect 403 "" "$hello" "${preflight}other.example"
+expect 200 "$key" "$shop.uploads?lifecycle="
+expect 403 "$key" "$shop.uploads?cors=" '-X DELETE'
+
+step "a suspended user locks out its team"
+k patch "$(k get storageusers --selector "moorage.io/claim-namespace=$blog" --output name | head -n 1)" --type merge --patch '{"spec": {"suspended": true}}' >/dev/null
+shows "$blog" thief Suspended
+expect 403 "$greedy" "$blog.pages/one"
+k patch "$(k get storageusers --selector "moorage.io/claim-namespace=$blog" --output name | head -n 1)" --type merge --patch '{"spec": {"suspended": false}}' >/dev/null
+expect 200 "$greedy" "$blog.pages/one"
+
 step "S3 for the files of a PersistentVolumeClaim"
 # These objects are as the CSI provisioner leaves them, so that the step needs no driver.
 mounted=pvc-$id

@@ -78,6 +78,62 @@ spec:
                 x-kubernetes-validations:
                 - message: "cannot be changed: make a BucketClaim for the other cluster"
                   rule: self == oldSelf
+              cors:
+                description: "Which web sites may access the bucket from their scripts (CORS). The first rule that matches applies. If omitted, the key can set these rules over S3. At most 100 items."
+                items:
+                  properties:
+                    allowedHeaders:
+                      description: Request headers that the rule allows. Each may contain one *. At most 100 items.
+                      items:
+                        maxLength: 1024
+                        pattern: "^[^*]*[*]?[^*]*$"
+                        type: string
+                      maxItems: 100
+                      type: array
+                    allowedMethods:
+                      description: Methods that the rule allows. At most 5 items.
+                      items:
+                        enum:
+                        - DELETE
+                        - GET
+                        - HEAD
+                        - POST
+                        - PUT
+                        type: string
+                      maxItems: 5
+                      minItems: 1
+                      type: array
+                    allowedOrigins:
+                      description: "Origins that the rule allows, such as https://*.example.org. Each may contain one *. At most 100 items."
+                      items:
+                        maxLength: 1024
+                        pattern: "^[^*]*[*]?[^*]*$"
+                        type: string
+                      maxItems: 100
+                      minItems: 1
+                      type: array
+                    exposeHeaders:
+                      description: Response headers that scripts may read. At most 100 items.
+                      items:
+                        maxLength: 1024
+                        pattern: "^[^*]*$"
+                        type: string
+                      maxItems: 100
+                      type: array
+                    id:
+                      description: Name of the rule.
+                      maxLength: 255
+                      type: string
+                    maxAgeSeconds:
+                      description: How long browsers may cache the answer to a preflight request. At least 0.
+                      minimum: 0
+                      type: integer
+                  required:
+                  - allowedMethods
+                  - allowedOrigins
+                  type: object
+                maxItems: 100
+                type: array
               deletionPolicy:
                 default: Retain
                 description: "What happens to the bucket when the claim is deleted. Retain: the bucket stays and counts towards the limit, and a new claim of the same name gets it. Delete: the same holds for its data until spec.keepDeletedFor of the StorageCluster has passed; an empty bucket is deleted at once. Defaults to Retain."
@@ -85,6 +141,134 @@ spec:
                 - Delete
                 - Retain
                 type: string
+              lifecycle:
+                description: "Deletes objects, versions and incomplete uploads by their age. If omitted, the key can set these rules over S3. At most 100 items."
+                items:
+                  properties:
+                    abortUploadDays:
+                      description: "Aborts multipart uploads that are incomplete after this many days. Without such a rule, 30 days. At least 1. Cannot be combined with tags, sizeGreaterThan or sizeLessThan, which uploads do not have."
+                      maximum: 2147483647
+                      minimum: 1
+                      type: integer
+                    enabled:
+                      default: true
+                      description: Whether the rule is applied. Defaults to true.
+                      type: boolean
+                    expirationDate:
+                      description: "Deletes current objects from this date on (UTC). Must be a date, such as 2030-12-31."
+                      maxLength: 10
+                      type: string
+                      x-kubernetes-validations:
+                      - message: "must be a date, such as 2030-12-31"
+                        rule: "self.matches('^[0-9]{4}-[0-9]{2}-[0-9]{2}$') && timestamp(self + 'T00:00:00Z').getFullYear() >= 1970"
+                    expirationDays:
+                      description: Deletes current objects that are this many days old. At least 1.
+                      maximum: 2147483647
+                      minimum: 1
+                      type: integer
+                    expiredObjectDeleteMarker:
+                      default: false
+                      description: "Removes delete markers that are the only version of their key. Defaults to false. Cannot be combined with tags, which delete markers do not have."
+                      type: boolean
+                    id:
+                      description: "Name of the rule, unique in the volume."
+                      maxLength: 255
+                      minLength: 1
+                      type: string
+                    newerNoncurrentVersions:
+                      description: "Number of the newest noncurrent versions of each key that are spared. Without noncurrentDays, the others are deleted whatever their age. From 1 to 100."
+                      maximum: 100
+                      minimum: 1
+                      type: integer
+                    noncurrentDays:
+                      description: Deletes versions this many days after they were replaced or deleted. At least 1.
+                      maximum: 2147483647
+                      minimum: 1
+                      type: integer
+                    prefix:
+                      description: "Selects keys that begin with this prefix. If omitted, all keys."
+                      maxLength: 1024
+                      type: string
+                    s3Filter:
+                      description: "XML element in which S3 returns the conditions of the rule, if it is not the usual one. Some clients compare the answer with what they sent."
+                      enum:
+                      - And
+                      - Prefix
+                      type: string
+                    sizeGreaterThan:
+                      description: Selects objects of more than this many bytes. At least 0.
+                      minimum: 0
+                      type: integer
+                    sizeLessThan:
+                      description: Selects objects of less than this many bytes. At least 1.
+                      minimum: 1
+                      type: integer
+                    tags:
+                      additionalProperties:
+                        type: string
+                      description: Selects objects that have all of these tags.
+                      type: object
+                    transitionMinimumSize:
+                      description: "Exempts objects below 128 KiB from transitions, unless the rule selects by size. all_storage_classes_128K: from all. varies_by_storage_class: except from those to GLACIER and DEEP_ARCHIVE. If omitted, size does not matter."
+                      pattern: ^(all_storage_classes_128K|varies_by_storage_class)$
+                      type: string
+                    transitions:
+                      description: "Changes the storage class of objects by their age. With spec.tiering, that moves them to the cold store. At most 10 items."
+                      items:
+                        properties:
+                          date:
+                            description: "Applies to current objects from this date on (UTC), such as 2030-12-31."
+                            pattern: "^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])$"
+                            type: string
+                          days:
+                            description: Applies to current objects that are this many days old. At least 0.
+                            maximum: 2147483647
+                            minimum: 0
+                            type: integer
+                          newerNoncurrentVersions:
+                            description: Number of the newest noncurrent versions of each key that noncurrentDays spares. From 1 to 100. Needs noncurrentDays.
+                            maximum: 100
+                            minimum: 1
+                            type: integer
+                          noncurrentDays:
+                            description: Applies to versions this many days after they were replaced or deleted. At least 0.
+                            maximum: 2147483647
+                            minimum: 0
+                            type: integer
+                          storageClass:
+                            description: The new storage class.
+                            pattern: ^(STANDARD_IA|ONEZONE_IA|GLACIER_IR|GLACIER|DEEP_ARCHIVE)$
+                            type: string
+                        required:
+                        - storageClass
+                        type: object
+                        x-kubernetes-validations:
+                        - message: "must have exactly one of days, date and noncurrentDays"
+                          rule: "(has(self.days) ? 1 : 0) + (has(self.date) ? 1 : 0) + (has(self.noncurrentDays) ? 1 : 0) == 1"
+                        - fieldPath: .newerNoncurrentVersions
+                          message: needs noncurrentDays
+                          rule: '!has(self.newerNoncurrentVersions) || has(self.noncurrentDays)'
+                      maxItems: 10
+                      type: array
+                  required:
+                  - id
+                  type: object
+                  x-kubernetes-validations:
+                  - message: "must delete or move something: set expirationDays, expirationDate, expiredObjectDeleteMarker, noncurrentDays, newerNoncurrentVersions, abortUploadDays or transitions"
+                    rule: has(self.expirationDays) || has(self.expirationDate) || self.expiredObjectDeleteMarker || has(self.noncurrentDays) || has(self.newerNoncurrentVersions) || has(self.abortUploadDays) || has(self.transitions)
+                  - message: "must have at most one of expirationDays, expirationDate and expiredObjectDeleteMarker"
+                    rule: "(has(self.expirationDays) ? 1 : 0) + (has(self.expirationDate) ? 1 : 0) + (self.expiredObjectDeleteMarker ? 1 : 0) <= 1"
+                  - fieldPath: .abortUploadDays
+                    message: "cannot be combined with tags, sizeGreaterThan or sizeLessThan, which uploads do not have"
+                    rule: '!has(self.abortUploadDays) || !(has(self.tags) || has(self.sizeGreaterThan) || has(self.sizeLessThan))'
+                  - fieldPath: .expiredObjectDeleteMarker
+                    message: "cannot be combined with tags, which delete markers do not have"
+                    rule: '!self.expiredObjectDeleteMarker || !has(self.tags)'
+                maxItems: 100
+                type: array
+                x-kubernetes-list-map-keys:
+                - id
+                x-kubernetes-list-type: map
               publicRead:
                 default: false
                 description: "If true, the objects can be read without credentials, but not listed. The StorageCluster must allow it. Defaults to false."
@@ -108,13 +292,13 @@ spec:
                 anyOf:
                 - type: integer
                 - type: string
-                description: "Quota of the bucket, which is named NAMESPACE.NAME. It counts towards the limit of the namespace. A bucket can grow, but not shrink. Must be a quantity of at least 1Mi without an exponent, such as 10Gi. Must be set for a new bucket, and be left out with source."
+                description: "Quota of the bucket, whose name is in status.bucket. It counts towards the limit of the namespace. A bucket can grow, but not shrink. Must be a quantity of at least 1Mi without an exponent, such as 10Gi. Must be set for a new bucket, and be left out with source."
                 x-kubernetes-int-or-string: true
                 x-kubernetes-validations:
                 - message: "must be a quantity of at least 1Mi without an exponent, such as 10Gi"
                   rule: "string(self).matches(r'^[0-9]{1,18}([.][0-9]{1,3})?([KMGTP]i|[kMGTP])?$') && quantity(string(self)).compareTo(quantity('1Mi')) >= 0"
               source:
-                description: "Existing bucket to which this claim gives access, in place of a new bucket. Cannot be combined with publicRead or deletionPolicy Delete, which only the bucket's own claim sets."
+                description: "Existing bucket to which this claim gives access, in place of a new bucket. Cannot be combined with publicRead or deletionPolicy Delete, which only the bucket's own claim sets. Cannot be combined with cors, lifecycle or versioning, which only the bucket's own claim sets."
                 properties:
                   access:
                     description: "ReadOnly: read and list. ReadWrite: also write and delete."
@@ -145,6 +329,13 @@ spec:
                 - kind
                 - name
                 type: object
+              versioning:
+                description: "Whether the bucket keeps the versions that are replaced or deleted, as in a Volume. They count towards the size. If omitted, the key can set this over S3."
+                enum:
+                - Disabled
+                - Enabled
+                - Suspended
+                type: string
             required:
             - clusterRef
             type: object
@@ -159,6 +350,9 @@ spec:
             - fieldPath: .source
               message: "cannot be combined with publicRead or deletionPolicy Delete, which only the bucket's own claim sets"
               rule: '!has(self.source) || !self.publicRead && self.deletionPolicy == ''Retain'''
+            - fieldPath: .source
+              message: "cannot be combined with cors, lifecycle or versioning, which only the bucket's own claim sets"
+              rule: '!has(self.source) || !has(self.cors) && !has(self.lifecycle) && !has(self.versioning)'
           status:
             default:
               observedGeneration: -1

@@ -169,7 +169,7 @@ public final class ApiServer implements AutoCloseable {
                 new EventRecords(config.s3().region()));
         watchers = new Watchers(Math.min(config.limits().concurrentRequests() / 2, Listener.MAX_WAITING));
         limiter = new RateLimiter(
-                name -> users.byName(name).map(Users.User::rateLimits).orElse(RateLimits.NONE),
+                name -> users.byName(name).map(Users.User::sharedLimits).orElse(RateLimits.NONE),
                 settings::rateLimits,
                 registry);
         AtomicBoolean accessLog = new AtomicBoolean(config.log().access());

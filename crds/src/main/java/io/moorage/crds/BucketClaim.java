@@ -83,6 +83,10 @@ public class BucketClaim extends MoorageResource<BucketClaim.BucketClaimSpec, Bu
             message =
                     "cannot be combined with publicRead or deletionPolicy Delete, which only the bucket's own claim sets",
             fieldPath = ".source")
+    @ValidationRule(
+            value = "!has(self.source) || !has(self.cors) && !has(self.lifecycle) && !has(self.versioning)",
+            message = "cannot be combined with cors, lifecycle or versioning, which only the bucket's own claim sets",
+            fieldPath = ".source")
     public record BucketClaimSpec(
             @JsonPropertyDescription(
                     "StorageCluster that stores the bucket. Its spec.bucketClaims must admit this namespace. Cannot be changed.")
@@ -93,7 +97,7 @@ public class BucketClaim extends MoorageResource<BucketClaim.BucketClaimSpec, Bu
             ClusterReference clusterRef,
 
             @JsonPropertyDescription(
-                    "Quota of the bucket, which is named NAMESPACE.NAME. It counts towards the limit of the namespace. A bucket can grow, but not shrink.")
+                    "Quota of the bucket, whose name is in status.bucket. It counts towards the limit of the namespace. A bucket can grow, but not shrink.")
             // The operator could not compute with a number such as 1e999999999.
             @ValidationRule(
                     value =
@@ -115,6 +119,22 @@ public class BucketClaim extends MoorageResource<BucketClaim.BucketClaimSpec, Bu
                     "If true, the objects can be read without credentials, but not listed. The StorageCluster must allow it.")
             @Default("false")
             Boolean publicRead,
+
+            @JsonPropertyDescription(
+                    "Which web sites may access the bucket from their scripts (CORS). The first rule that matches applies. If omitted, the key can set these rules over S3.")
+            @Size(max = 100)
+            @Nullable
+            List<BucketTypes.CorsRule> cors,
+
+            @JsonPropertyDescription(
+                    "Deletes objects, versions and incomplete uploads by their age. If omitted, the key can set these rules over S3.")
+            @Size(max = 100)
+            @Nullable
+            List<BucketTypes.LifecycleRule> lifecycle,
+
+            @JsonPropertyDescription(
+                    "Whether the bucket keeps the versions that are replaced or deleted, as in a Volume. They count towards the size. If omitted, the key can set this over S3.")
+            BucketTypes.@Nullable Versioning versioning,
 
             @JsonPropertyDescription(
                     "What happens to the bucket when the claim is deleted. Retain: the bucket stays and counts towards the limit, and a new claim of the same name gets it. Delete: the same holds for its data until spec.keepDeletedFor of the StorageCluster has passed; an empty bucket is deleted at once.")

@@ -61,6 +61,12 @@ public final class Moorage {
     /** Start of a value of {@link #ROTATE_ANNOTATION} with which the former keys end at once. */
     public static final String REVOKE_PREFIX = "revoke-";
 
+    /** Label of StorageUsers and Volumes: the namespace of their BucketClaim. Users with the same value are a team, and share their limits. */
+    public static final String TEAM_LABEL = "moorage.io/claim-namespace";
+
+    /** Annotation of a team's StorageUser: the IAM actions, separated by commas, by which it may change the settings of its bucket. */
+    public static final String BUCKET_ACTIONS_ANNOTATION = "moorage.io/bucket-actions";
+
     /** Annotation of a StorageCluster: a new value makes the operator change to a new certificate authority. */
     public static final String ROTATE_CA_ANNOTATION = "moorage.io/rotate-ca";
 

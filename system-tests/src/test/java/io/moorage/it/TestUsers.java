@@ -185,7 +185,8 @@ public final class TestUsers implements Users {
                 user.rateLimits(),
                 user.incarnation(),
                 user.keysRevoked(),
-                Maps.toMap(grants, grant -> now));
+                Maps.toMap(grants, grant -> now),
+                user.team());
         keys.compute(user.accessKeyId(), (id, key) -> new AccessKey(id, key.secret(), dated));
     }
 

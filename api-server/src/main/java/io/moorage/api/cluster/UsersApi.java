@@ -20,7 +20,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.ToLongFunction;
 
 /** Users, at /storage/users. Only the response that creates an access key shows its secret. */
 public final class UsersApi {
@@ -155,17 +154,8 @@ public final class UsersApi {
 
     /** The limits of all users of a token apply. */
     private static RequestRates strictestLimits(Principal principal) {
-        return new RequestRates(
-                lowest(principal, RateLimits::requestsPerSecond), lowest(principal, RateLimits::bytesPerSecond));
-    }
-
-    private static long lowest(Principal principal, ToLongFunction<RateLimits> rate) {
-        return principal.users().stream()
-                .map(User::rateLimits)
-                .mapToLong(rate)
-                .filter(limit -> limit > 0)
-                .min()
-                .orElse(0);
+        return RateLimitsBody.json(
+                principal.users().stream().map(User::sharedLimits).reduce(RateLimits.NONE, RateLimits::strictest));
     }
 
     private static ClusterRole role(String title) {

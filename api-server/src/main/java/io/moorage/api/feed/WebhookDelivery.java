@@ -205,7 +205,7 @@ public final class WebhookDelivery implements AutoCloseable {
                     found.get().version());
             return IDLE_MS;
         }
-        String owner = String.join(",", webhook.owners());
+        String owner = rights.shareOf(webhook);
         if (!threads.tryAcquire(owner, 1)) {
             return Math.max(IDLE_MS, lastBackoff);
         }

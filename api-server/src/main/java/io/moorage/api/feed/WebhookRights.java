@@ -47,6 +47,11 @@ public final class WebhookRights {
         }
     }
 
+    /** Returns the name under which the webhook's deliveries count towards limits. */
+    String shareOf(Webhook webhook) {
+        return principalOf(webhook).share("");
+    }
+
     Authorizer ofOwners(Webhook webhook, String receiverUrl) {
         Principal principal = principalOf(webhook);
         return new Authorizer(

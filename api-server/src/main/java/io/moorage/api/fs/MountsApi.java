@@ -188,11 +188,8 @@ public final class MountsApi {
             exchange.authorizer().check(Permission.LIST, mounted);
             toChange.forEach(permission -> exchange.authorizer().check(permission, mounted));
             VolumeRef found = volumes.find(exchange, volume, request.getRoot());
-            VolumeMounts mounts = volumes.volumes()
-                    .stores()
-                    .apply(found)
-                    .mounts()
-                    .of(exchange.authorizer().principal().name());
+            VolumeMounts mounts =
+                    volumes.volumes().stores().apply(found).mounts().of(exchange.share());
             if (request.hasRead()) {
                 read(mounts);
             } else if (request.getLookup().getMaxBytes() != 0) {

@@ -68,6 +68,8 @@ public final class HttpExchange {
     /** The client for which the request occupies a slot; null until the sender is known. */
     private String slotOwner;
 
+    private String firstVolume = "";
+
     /** Null unless the handler has answered with JSON that is too long to keep. */
     private JsonAnswer longAnswer;
 
@@ -137,7 +139,7 @@ public final class HttpExchange {
     }
 
     /**
-     * Names the sender, who pays for the request. All senders without credentials count as one client.
+     * Names the sender, who pays for the request. Senders without credentials count as one client for each volume.
      *
      * @throws HttpError 503 if the server is full, and the sender has its share of the slots
      * @throws LimitExceededException if the sender is above a rate limit
@@ -169,7 +171,7 @@ public final class HttpExchange {
     /** Returns whether the sender is another one than before. */
     private boolean claimSlot(Authorizer authenticated) {
         authorizer = authenticated;
-        String sender = authenticated.principal().name();
+        String sender = share();
         if (sender.equals(slotOwner)) {
             return false;
         }
@@ -178,6 +180,11 @@ public final class HttpExchange {
         pipeline.claimSlot(sender);
         slotOwner = sender;
         return true;
+    }
+
+    /** Returns the name under which this request counts towards the limits that clients share. */
+    public String share() {
+        return authorizer.principal().share(firstVolume);
     }
 
     Optional<String> slotOwner() {
@@ -190,6 +197,13 @@ public final class HttpExchange {
      * @throws LimitExceededException if the volume is above a limit, or too many transfers wait
      */
     public void chargeVolume(String volume) {
+        // An anonymous sender gets a volume's share only with a right for it, so invented names give no further shares.
+        if (firstVolume.isEmpty()) {
+            firstVolume = volume;
+            if (slotOwner != null) {
+                claimSlot(authorizer);
+            }
+        }
         allowance.chargeVolume(volume, authorizer.lastKey(volume), bodyLength());
     }
 
@@ -279,7 +293,7 @@ public final class HttpExchange {
 
     /** Like {@link #download(EntryReader, long, long)}, for a body that begins with a few other bytes. */
     public void download(byte[] prefix, EntryReader reader, long offset, long length) throws IOException {
-        String user = authorizer.principal().name();
+        String user = share();
         try (RequestMemory.Release entry = pipeline.memory.holdEntry(reader.entry(), user)) {
             allowance.beginResponse(length, isGet());
             new EntryDownload(pipeline.memory.downloads, allowance, user, reader, offset, length).send(context, prefix);
@@ -385,9 +399,7 @@ public final class HttpExchange {
 
     private void reserveAnswer(HeldMemory memory, long bytes) {
         memory.growTo(
-                Math.min(bytes - RequestMemory.FREE_ANSWER_BYTES, MAX_RESERVED_ANSWER_BYTES),
-                authorizer.principal().name(),
-                Duration.ZERO);
+                Math.min(bytes - RequestMemory.FREE_ANSWER_BYTES, MAX_RESERVED_ANSWER_BYTES), share(), Duration.ZERO);
     }
 
     /** Returns the memory that this request has taken to the pipeline. */
@@ -451,8 +463,7 @@ public final class HttpExchange {
 
     /** How to call the cluster, by the headers X-Consistency and X-Deadline-Ms. */
     public CallOptions headerOptions() {
-        CallOptions options =
-                CallOptions.DEFAULT.withUser(authorizer.principal().name());
+        CallOptions options = CallOptions.DEFAULT.withUser(share());
         String deadline = context.header("X-Deadline-Ms");
         if (deadline != null) {
             options = options.withDeadline(Duration.ofMillis(number("X-Deadline-Ms", deadline, 1, 60_000)));
@@ -643,10 +654,7 @@ public final class HttpExchange {
             bytes += Math.max(0, n);
             if (bytes > FREE_BODY_BYTES) {
                 long expected = bodyLength() < 0 ? maxBytes : Math.min(maxBytes, bodyLength());
-                written.growTo(
-                        COPIES_OF_BODY * expected,
-                        authorizer.principal().name(),
-                        admission.shorten(CallOptions.DEFAULT_DEADLINE));
+                written.growTo(COPIES_OF_BODY * expected, share(), admission.shorten(CallOptions.DEFAULT_DEADLINE));
             }
             return n;
         }

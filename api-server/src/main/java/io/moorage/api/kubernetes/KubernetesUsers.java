@@ -2,6 +2,7 @@ package io.moorage.api.kubernetes;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.base.Splitter;
 import com.google.common.base.Throwables;
 import com.google.common.collect.Comparators;
 import com.google.common.util.concurrent.Uninterruptibles;
@@ -13,6 +14,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.informers.ResourceEventHandler;
 import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
 import io.moorage.admin.control.RateLimits;
+import io.moorage.api.users.Team;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
@@ -23,6 +25,7 @@ import io.moorage.client.MoorageException;
 import io.moorage.crds.CommonTypes.Reference;
 import io.moorage.crds.GrantTimes;
 import io.moorage.crds.ImportedKeys;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageUser;
 import io.moorage.crds.StorageUser.Access;
 import io.moorage.crds.StorageUser.StorageUserSpec;
@@ -39,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -49,6 +53,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,6 +66,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
     private static final Duration MAX_AGE = Duration.ofSeconds(5);
     private static final Duration SECRET_WAIT = Duration.ofSeconds(10);
     private static final long POLL_MS = 100;
+    private static final String LIMITED_BY_TEAM = "limited-by-team";
 
     /** When this process first used each generation of a user. That dates a grant until the operator has done so. */
     private static final Cache<String, Instant> FIRST_SEEN =
@@ -88,6 +94,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                 .resources(StorageUser.class)
                 .inNamespace(kubernetes.namespace())
                 .runnableInformer(0);
+        users.addIndexers(Map.of(LIMITED_BY_TEAM, this::teamIfLimited));
     }
 
     /** Starts to watch; does not block. */
@@ -209,7 +216,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
     }
 
     /** Reads an access key from a Secret, which also holds the former ones: formerAccessKeyId, formerAccessKeyId2 and so on. */
-    private static Optional<AccessKey> key(StorageUser user, Secret secret, String accessKeyId) {
+    private Optional<AccessKey> key(StorageUser user, Secret secret, String accessKeyId) {
         Map<String, String> entries = Objects.requireNonNullElse(secret.getData(), Map.of());
         return entries.keySet().stream()
                 .filter(name -> name.equals("accessKeyId") || name.startsWith("formerAccessKeyId"))
@@ -228,7 +235,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                 : new String(Base64.getDecoder().decode(data.get(name)), StandardCharsets.UTF_8);
     }
 
-    private static User user(StorageUser user) {
+    private User user(StorageUser user) {
         String created = user.getMetadata().getCreationTimestamp();
         return new User(
                 user.getMetadata().getName(),
@@ -251,7 +258,27 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                 user.getStatus() == null || user.getStatus().revocationTime() == null
                         ? Instant.EPOCH
                         : Instant.parse(user.getStatus().revocationTime()),
-                grantTimes(user));
+                grantTimes(user),
+                team(user));
+    }
+
+    private Team team(StorageUser user) {
+        String name = user.getMetadata().getLabels().get(Moorage.TEAM_LABEL);
+        if (name == null) {
+            return Team.NONE;
+        }
+        RateLimits limits = users.getIndexer().byIndex(LIMITED_BY_TEAM, name).stream()
+                .map(member -> RateLimitSpecs.limits(member.getSpec().rateLimits()))
+                .reduce(RateLimits.NONE, RateLimits::strictest);
+        String actions = user.getMetadata().getAnnotations().getOrDefault(Moorage.BUCKET_ACTIONS_ANNOTATION, "");
+        return new Team(
+                name, limits, Set.copyOf(Splitter.on(',').omitEmptyStrings().splitToList(actions)));
+    }
+
+    private List<String> teamIfLimited(StorageUser user) {
+        return Stream.ofNullable(user.getMetadata().getLabels().get(Moorage.TEAM_LABEL))
+                .filter(team -> isOfCluster(user) && user.getSpec().rateLimits() != null)
+                .toList();
     }
 
     private static Map<AccessGrant, Instant> grantTimes(StorageUser user) {
@@ -295,7 +322,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
     @Override
     public List<User> all() {
         return storageUsers().stream()
-                .map(KubernetesUsers::user)
+                .map(this::user)
                 .sorted(Comparator.comparing(User::name))
                 .toList();
     }
@@ -305,7 +332,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
         checkSynced();
         return Optional.ofNullable(watched(name))
                 .filter(user -> isOfCluster(user) && !user.isMarkedForDeletion())
-                .map(KubernetesUsers::user);
+                .map(this::user);
     }
 
     /** Until the operator has given the user its keys, it may be a namesake. */

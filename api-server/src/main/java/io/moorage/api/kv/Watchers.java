@@ -29,7 +29,7 @@ public final class Watchers {
 
     /** @throws Problem 503 if the maximum is reached */
     Permit acquire(HttpExchange exchange) {
-        String user = exchange.authorizer().principal().name();
+        String user = exchange.share();
         if (!permits.tryAcquire(user, 1)) {
             throw new Problem(503, "slow-down", "too many clients are waiting for changes on this server; retry")
                     .header("Retry-After", "5");

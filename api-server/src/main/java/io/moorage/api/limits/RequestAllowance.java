@@ -71,8 +71,8 @@ public final class RequestAllowance {
     /** A token that signs in as several users is charged to each. @throws LimitExceededException if one is above its limit */
     public void chargeSender(Principal principal) {
         sender = principal;
-        for (User user : principal.users()) {
-            chargeRequest(Owner.USER, user.name(), user.rateLimits());
+        for (User user : principal.payers()) {
+            chargeRequest(Owner.USER, user.share(), user.sharedLimits());
         }
     }
 
@@ -96,7 +96,7 @@ public final class RequestAllowance {
         chargeRequest(Owner.VOLUME, volume, limits);
         if (isFirst) {
             hasBody = bodyLength != 0;
-            findByteBuckets(User::rateLimits, limits);
+            findByteBuckets(User::sharedLimits, limits);
             pacer.begin(bodyLength, true);
             // Some handlers must read the body to know which rights it needs.
             for (long unpaid = unreportedBytes; unpaid > 0; ) {
@@ -179,8 +179,8 @@ public final class RequestAllowance {
 
     private void findByteBuckets(Function<User, RateLimits> ofUser, RateLimits ofVolume) {
         List<RateBucket> found = new ArrayList<>();
-        for (User user : sender == null ? List.<User>of() : sender.users()) {
-            addIfLimited(found, Owner.USER, user.name(), ofUser.apply(user));
+        for (User user : sender == null ? List.<User>of() : sender.payers()) {
+            addIfLimited(found, Owner.USER, user.share(), ofUser.apply(user));
         }
         addIfLimited(found, Owner.VOLUME, volumes.get(0), ofVolume);
         byteBuckets = found;

@@ -124,6 +124,8 @@ final class S3Routes {
         }
     }
 
+    private static final Set<String> FINDING_BUCKET = Set.of("HeadBucket", "GetBucketLocation");
+
     /** By {@link #selector}. */
     private final Map<String, Route> routes = new LinkedHashMap<>();
 
@@ -408,7 +410,9 @@ final class S3Routes {
             if (route.check() == Check.READ && readSnapshot(route, exchange, bucket)) {
                 return;
             }
-            if (route.permission() != null) {
+            if (FINDING_BUCKET.contains(route.operation())) {
+                authorization.checkFinds(exchange, bucket, route.permission());
+            } else if (route.permission() != null) {
                 authorization.check(exchange, bucket, route.permission());
             }
             if (route.level() == OBJECT) {

@@ -25,6 +25,7 @@ import java.util.stream.Stream;
  *   <li>The policy of the volume: if it denies, no other rule counts; if it allows, none is needed.
  *   <li>The cluster role Admin allows everything.
  *   <li>A grant of one of the principal's users that covers the keys with the needed access.
+ *   <li>For a user of a team, such a grant for a whole bucket also reads its settings, and changes those that the user's team may change.
  *   <li>The access control list of the object or of the bucket.
  * </ol>
  *
@@ -235,6 +236,9 @@ public final class Authorizer {
     private static final List<String> ERASING_ACTIONS =
             List.of("s3:DeleteObject", "s3:DeleteObjectVersion", "s3:BypassGovernanceRetention");
 
+    private static final List<String> DELETING_SETTINGS =
+            List.of("s3:PutLifecycleConfiguration", "s3:PutBucketVersioning");
+
     private Principal principal;
 
     /** Null if the principal cannot be looked up again. */
@@ -385,8 +389,43 @@ public final class Authorizer {
     Decision evaluate(Permission permission, Scope scope) {
         return byPolicies(permission, scope)
                 .or(() -> byRoleOrGrant(permission.access(), scope))
+                .or(() -> byTeam(permission, scope))
                 .or(() -> needsGrants ? Optional.empty() : policies.decideByAcl(principal, permission, scope))
                 .orElseGet(() -> withoutGrant(permission, scope));
+    }
+
+    private Optional<Decision> byTeam(Permission permission, Scope scope) {
+        if (!scope.isBucket() || permission.access() != Access.ADMIN) {
+            return Optional.empty();
+        }
+        boolean isRead = permission.action().startsWith("s3:Get");
+        Scope all = Scope.below(scope.volume(), "");
+        return principal.users().stream()
+                .filter(user -> isRead
+                        ? user.team().exists()
+                        : user.team().bucketActions().contains(permission.action()))
+                .flatMap(user -> byRoleOrGrant(user, isRead ? Access.READ_ONLY : Access.READ_WRITE, all).stream())
+                .findFirst()
+                // An expiry rule, or the end of versioning, would delete what the policy protects.
+                .filter(grant -> !DELETING_SETTINGS.contains(permission.action())
+                        || !(isDenied("s3:DeleteObject", all) || isDenied("s3:DeleteObjectVersion", all)));
+    }
+
+    /**
+     * Whether a user of a team has some part of a bucket, and no policy denies the action. That suffices for a request that tells only that
+     * the bucket exists.
+     */
+    public boolean admitsTeam(String action, String volume) {
+        Scope scope = Scope.bucket(volume, "");
+        Optional<Decision> decision = principal.users().stream()
+                .filter(user -> user.team().exists())
+                .flatMap(user -> user.grants().stream()
+                        .filter(grant -> grant.covers(volume))
+                        .map(grant -> Decision.byGrant(grant, user)))
+                .findFirst()
+                .filter(grant -> !isDenied(action, scope));
+        decision.ifPresent(grant -> remember(grant, scope.toString()));
+        return decision.isPresent();
     }
 
     /** Returns the decision if no rule applies. */

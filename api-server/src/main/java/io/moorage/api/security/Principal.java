@@ -3,9 +3,12 @@ package io.moorage.api.security;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.users.Users.User;
+import io.moorage.protocol.memory.SharedLimit;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -89,6 +92,27 @@ public record Principal(
     /** Returns a text that differs between the members of a group, and stays the same when a person's groups change. */
     public String personId() {
         return signIn.usedToken() ? signIn.issuer() + " " + signIn.name() : name;
+    }
+
+    /** Returns the name under which a request counts towards the limits that clients share. The volume is "" while it is unknown. */
+    public String share(String volume) {
+        if (isAnonymous()) {
+            return volume.isEmpty() ? "" : volume + SharedLimit.ANONYMOUS;
+        }
+        return users.stream()
+                .filter(user -> user.team().exists())
+                .findFirst()
+                .map(User::share)
+                .orElse(name);
+    }
+
+    /** Returns the users that pay rate limits: one for each team, and each user without a team. */
+    public Collection<User> payers() {
+        return users.size() <= 1
+                ? users
+                : users.stream()
+                        .collect(Collectors.toMap(User::share, user -> user, (first, _) -> first, TreeMap::new))
+                        .values();
     }
 
     public boolean isAnonymous() {

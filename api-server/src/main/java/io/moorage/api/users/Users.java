@@ -35,7 +35,8 @@ public interface Users {
             RateLimits rateLimits,
             String incarnation,
             Instant keysRevoked,
-            Map<AccessGrant, Instant> grantTimes) {
+            Map<AccessGrant, Instant> grantTimes,
+            Team team) {
         public User {
             grants = List.copyOf(grants);
             subjects = List.copyOf(subjects);
@@ -65,7 +66,18 @@ public interface Users {
                     rateLimits,
                     incarnation,
                     keysRevoked,
-                    Map.of());
+                    Map.of(),
+                    Team.NONE);
+        }
+
+        /** Returns the name under which the user's requests count towards limits. No user can have the name of a team. */
+        public String share() {
+            return team.exists() ? team.name() + " (team)" : name;
+        }
+
+        /** Returns the rate limits of the user's {@link #share}. */
+        public RateLimits sharedLimits() {
+            return rateLimits.strictest(team.rateLimits());
         }
 
         /** Returns all that gives the user access to data, with the time since which it has done so. */

@@ -110,7 +110,7 @@ public final class ArchiveDownloads {
     }
 
     private static List<ArchiveMember> list(Visit visit, Selection selection, HeldMemory memory) throws IOException {
-        Members members = new Members(memory, visit.principal().name());
+        Members members = new Members(memory, visit.exchange().share());
         members.reserve(selection.directory());
         for (FileAddress item : selection.items()) {
             try {

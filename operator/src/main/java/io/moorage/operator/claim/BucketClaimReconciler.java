@@ -114,8 +114,8 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
                 || claim.isMarkedForDeletion()
                 || namespace.filter(HasMetadata::isMarkedForDeletion).isPresent()) {
             boolean isWithdrawn = namespace.isPresent()
-                    && cluster.filter(found ->
-                                    ClaimPermit.find(found, namespace.get()).isEmpty())
+                    && cluster.filter(
+                                    found -> findPermit(found, namespace.get()).isEmpty())
                             .isPresent();
             releaseDeleted(claim, isWithdrawn || context.isPrimaryResourceFinalStateUnknown());
             release.stopFollowing(claim);
@@ -129,7 +129,7 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
         // An unreadable cluster may have lost its rules only in our copy.
         Optional<StorageCluster> readable =
                 cluster.filter(found -> found.unreadable().isEmpty());
-        Optional<ClaimPermit> permit = readable.flatMap(found -> ClaimPermit.find(found, namespace.get()));
+        Optional<ClaimPermit> permit = readable.flatMap(found -> findPermit(found, namespace.get()));
         if (readable.isPresent() && permit.isEmpty()) {
             release.withdrawAll(claim, objectsOf(claim).filter(object -> isUsedBy(object, claim)));
         }
@@ -144,9 +144,21 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
                             && readable.isEmpty()
                             && objectsOf(claim).findAny().isPresent()
                     ? ClaimAdmission.postponed().why()
-                    : notAllowed(claim);
+                    : readable.filter(found ->
+                                    ClaimPermit.find(found, namespace.get()).isPresent())
+                            .flatMap(found -> parts().caches()
+                                    .findSuspension(found, claim.getMetadata().getNamespace()))
+                            .map(BucketClaimReconciler::suspended)
+                            .orElseGet(() -> notAllowed(claim));
         }
         return write(claim, report);
+    }
+
+    private Optional<ClaimPermit> findPermit(StorageCluster cluster, Namespace namespace) {
+        return ClaimPermit.find(cluster, namespace)
+                .filter(permit -> parts().caches()
+                        .findSuspension(cluster, permit.namespace())
+                        .isEmpty());
     }
 
     /** Returns the namespace in which a round for the claim acts; empty if this operator knows no such cluster. */
@@ -217,6 +229,13 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
                         + " A suspended key of the claim works again with such a rule");
     }
 
+    private static Explanation suspended(String user) {
+        return new Explanation(
+                Reason.SUSPENDED,
+                "an administrator has suspended StorageUser " + user
+                        + ", and with it all claims of this namespace; ask an administrator");
+    }
+
     private void provide(BucketClaim claim, ClaimPermit permit, ClaimReport report) {
         try {
             Volume volume = parts().buckets().provide(claim, permit, report.unmet);
@@ -235,7 +254,7 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
                 && ofUser.isPresent()
                 && (report.secretUid != null || report.findObstacle().isEmpty())) {
             try {
-                report.secretUid = new ClaimSecret(kubernetes, claim, user, ofUser.get())
+                report.secretUid = new ClaimSecret(kubernetes, claim, permit.cluster(), user, ofUser.get())
                         .write(
                                 Optional.ofNullable(report.secretUid),
                                 parts().caches().isWatched(permit.namespace()));

@@ -60,7 +60,7 @@ final class ClaimAdmission {
                     release.list(permit.clusterNamespace(), ClaimMark.NAMESPACE_LABEL + "=" + permit.namespace());
             // Asked last, so that the data of a Volume that has just been deleted is complete.
             List<StoredVolume> volumes = stored.current(
-                            permit.cluster(), permit.mark(claim).bucketName())
+                            permit.cluster(), permit.mark(claim).bucketNames())
                     .orElseThrow(ClaimAdmission::postponed);
             NamespaceLedger ledger = new NamespaceLedger(
                     permit, only(Volume.class, objects, permit), only(StorageUser.class, objects, permit), volumes);
@@ -106,10 +106,10 @@ final class ClaimAdmission {
                         + " administrator");
     }
 
-    static ClaimRefusedException nameTaken(BucketClaim claim, ClaimPermit permit) {
+    static ClaimRefusedException nameTaken(String bucket) {
         return new ClaimRefusedException(
                 Reason.BUCKET_NAME_TAKEN,
-                "the bucket name " + permit.mark(claim).bucketName() + " belongs to other data, such as that of an"
+                "the bucket name " + bucket + " belongs to other data, such as that of an"
                         + " earlier namespace of this name; give the claim another name, or ask an administrator");
     }
 }

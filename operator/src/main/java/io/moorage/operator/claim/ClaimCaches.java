@@ -18,6 +18,7 @@ import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeMarks;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.Names;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +42,11 @@ final class ClaimCaches {
 
     private static final String BY_MOUNTED_CLAIM = "mounted-claim";
 
+    /** Indexes of the few StorageUsers that an administrator, or the operator, has suspended. The key is their team. */
+    private static final String SUSPENDING = "suspending";
+
+    private static final String WITHDRAWN = "withdrawn";
+
     private final EventSourceContext<BucketClaim> context;
     private final Set<String> watched;
     private final IndexerResourceCache<BucketClaim> claims;
@@ -60,13 +66,20 @@ final class ClaimCaches {
                 watch(Namespace.class, team -> Stream.of("team " + name(team))).withWatchAllNamespaces());
         clusters = source(watch(StorageCluster.class, cluster -> Stream.of("cluster " + path(cluster)))
                 .withOnUpdateFilter((now, previous) -> CustomResources.isChangedByUser(now, previous)
-                        || !deletedVolumes(now).equals(deletedVolumes(previous))));
+                        || !deletedVolumes(now).equals(deletedVolumes(previous))
+                        || !ClaimSecret.outsideAddress(now).equals(ClaimSecret.outsideAddress(previous))));
         volumes = source(watch(Volume.class, this::concernedBy));
         users = source(watch(StorageUser.class, this::concernedBy).withLabelSelector(ClaimMark.NAMESPACE_LABEL));
         secrets = source(
                 watch(Secret.class, secret -> Stream.of("user " + name(secret))).withLabelSelector(Names.USER_LABEL));
         volumes.addIndexers(Map.of(BY_TEAM, ClaimCaches::team, BY_MOUNTED_CLAIM, ClaimCaches::mountedClaim));
-        users.addIndexers(Map.of(BY_TEAM, ClaimCaches::team));
+        users.addIndexers(Map.of(
+                BY_TEAM,
+                ClaimCaches::labelledTeam,
+                SUSPENDING,
+                ClaimCaches::suspendedTeam,
+                WITHDRAWN,
+                ClaimCaches::withdrawnTeam));
     }
 
     private <R extends HasMetadata> InformerEventSourceConfiguration.Builder<R> watch(
@@ -92,14 +105,15 @@ final class ClaimCaches {
     private static List<String> concerns(BucketClaim claim) {
         String team = claim.getMetadata().getNamespace();
         ClaimSource source = claim.getSpec().source();
-        return List.of(
+        Stream<String> buckets = ClaimMark.bucketNames(team, source == null ? name(claim) : source.name()).stream();
+        Stream<String> others = Stream.of(
                 "team " + team,
                 "cluster " + claim.getSpec().clusterRef().namespace() + "/"
                         + claim.getSpec().clusterRef().name(),
                 "user " + ClaimMark.userName(claim),
-                "volume " + ClaimMark.bucketName(team, source == null ? name(claim) : source.name()),
                 "volume " + (claim.getStatus() == null ? "" : claim.getStatus().bucket()),
                 "mounted " + team + "/" + (source == null ? "" : source.name()));
+        return Stream.concat(buckets.map(bucket -> "volume " + bucket), others).toList();
     }
 
     /** A bucket that is kept or deleted concerns all claims of its namespace: they list it, or wait for room. */
@@ -113,10 +127,28 @@ final class ClaimCaches {
                 .flatMap(Function.identity());
     }
 
+    /** The suspension of one user concerns its whole team, and its end concerns the users that were suspended with it. */
     private Stream<String> concernedBy(StorageUser user) {
-        return users.get(ResourceID.fromResource(user)).isEmpty()
-                ? team(user).stream().map(team -> "team " + team)
-                : Stream.of("user " + name(user));
+        if (users.get(ResourceID.fromResource(user)).isEmpty() || ClaimMark.isSuspendedByAdministrator(user)) {
+            return labelledTeam(user).stream().map(team -> "team " + team);
+        }
+        Stream<StorageUser> waiting = labelledTeam(user).stream()
+                .filter(team -> !ClaimMark.isWithdrawn(user))
+                .flatMap(team -> users.byIndex(WITHDRAWN, team).stream());
+        return Stream.concat(Stream.of(user), waiting).map(each -> "user " + name(each));
+    }
+
+    private static List<String> labelledTeam(StorageUser user) {
+        return Stream.ofNullable(CustomResources.labels(user).get(ClaimMark.NAMESPACE_LABEL))
+                .toList();
+    }
+
+    private static List<String> suspendedTeam(StorageUser user) {
+        return ClaimMark.isSuspendedByAdministrator(user) ? labelledTeam(user) : List.of();
+    }
+
+    private static List<String> withdrawnTeam(StorageUser user) {
+        return ClaimMark.isWithdrawn(user) ? labelledTeam(user) : List.of();
     }
 
     private static List<String> team(HasMetadata object) {
@@ -183,6 +215,17 @@ final class ClaimCaches {
     /** Returns the StorageUsers of the claims of a namespace, in all clusters. */
     List<StorageUser> usersOf(String team) {
         return users.byIndex(BY_TEAM, team);
+    }
+
+    /** Returns the name of a user by which an administrator has suspended a namespace in a cluster. */
+    Optional<String> findSuspension(StorageCluster cluster, String team) {
+        return users.byIndex(SUSPENDING, team).stream()
+                .filter(user -> user.getMetadata()
+                                .getNamespace()
+                                .equals(cluster.getMetadata().getNamespace())
+                        && user.getSpec().clusterRef().name().equals(name(cluster)))
+                .map(ClaimCaches::name)
+                .min(Comparator.naturalOrder());
     }
 
     /** Returns the Volumes that a PersistentVolumeClaim may be bound to. */

@@ -5,6 +5,8 @@ import com.google.common.base.CharMatcher;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
 import io.moorage.crds.BucketClaim;
+import io.moorage.crds.Moorage;
+import io.moorage.crds.StorageUser;
 import io.moorage.crds.VolumeMarks;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.protocol.Hashes;
@@ -22,12 +24,12 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record ClaimMark(String namespace, String name, String namespaceUid) {
     /** Label of the Volumes and StorageUsers of claims: the claim's namespace. */
-    static final String NAMESPACE_LABEL = "moorage.io/claim-namespace";
+    static final String NAMESPACE_LABEL = Moorage.TEAM_LABEL;
 
     /** Annotation: the UID of the claim. The Volume of a kept bucket lacks it. */
     static final String CLAIM_UID = "moorage.io/claim-uid";
 
-    /** Annotation of a Volume whose namespace has no rule, and of a StorageUser that the operator has suspended for that reason. */
+    /** Annotation of a Volume whose namespace has no rule or is suspended, and of a StorageUser that the operator has suspended for that reason. */
     static final String WITHDRAWN = "moorage.io/claim-withdrawn";
 
     private static final int MAX_NAME = 63;
@@ -48,17 +50,33 @@ record ClaimMark(String namespace, String name, String namespaceUid) {
         return CustomResources.annotations(object).getOrDefault(CLAIM_UID, "");
     }
 
+    static boolean isSuspendedByAdministrator(StorageUser user) {
+        return user.getSpec() != null && Boolean.TRUE.equals(user.getSpec().suspended()) && !isWithdrawn(user);
+    }
+
     static boolean isWithdrawn(HasMetadata object) {
         return CustomResources.annotations(object).containsKey(WITHDRAWN);
     }
 
     /**
-     * Returns NAMESPACE.NAME. Neither part can contain a dot, so no two claims get the same name. A name that is too long is shortened and
-     * gets a hash after a second dot, which no other claim can spell.
+     * Returns the names that a claim's bucket can have. A new bucket gets the first one, and existing data may have the second.
+     *
+     * <p>The usual name is NAMESPACE.NAME. Neither part can contain a dot, so no two claims get the same name. A name that is too long is
+     * shortened, and gets a hash after a second dot, which no other claim can spell. So does a name that is no host for Java's URI, from
+     * which Hadoop takes the bucket: its last part must begin with a letter.
      */
-    static String bucketName(String namespace, String name) {
+    static List<String> bucketNames(String namespace, String name) {
         String whole = namespace + "." + name;
-        return whole.length() <= MAX_NAME ? whole : shortened(namespace, name, whole);
+        String plain = whole.length() <= MAX_NAME ? whole : shortened(namespace, name, whole);
+        if (!Character.isDigit(plain.charAt(plain.lastIndexOf('.') + 1))) {
+            return List.of(plain);
+        }
+        return List.of(part(namespace) + "." + part(name) + ".b" + hash(whole), plain);
+    }
+
+    /** Returns the name of the user that keeps the restrictions of a deleted user. */
+    static String keeperName(String namespace, String user) {
+        return shortened(namespace, "restrictions", user);
     }
 
     /** Each claim gets a new user, so that nothing of an ended key can return. So does a claim that gives up its key for tokens. */
@@ -77,16 +95,19 @@ record ClaimMark(String namespace, String name, String namespaceUid) {
     }
 
     private static String shortened(String namespace, String name, String hashed) {
-        return part(namespace) + "." + part(name) + "."
-                + HexFormat.of().formatHex(Hashes.sha256(hashed), 0, HASH_BYTES);
+        return part(namespace) + "." + part(name) + "." + hash(hashed);
+    }
+
+    private static String hash(String text) {
+        return HexFormat.of().formatHex(Hashes.sha256(text), 0, HASH_BYTES);
     }
 
     private static String part(String label) {
         return CharMatcher.is('-').trimTrailingFrom(Ascii.truncate(label, MAX_PART, ""));
     }
 
-    String bucketName() {
-        return bucketName(namespace, name);
+    List<String> bucketNames() {
+        return bucketNames(namespace, name);
     }
 
     boolean names(BucketClaim claim) {

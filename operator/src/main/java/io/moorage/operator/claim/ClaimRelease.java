@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.util.concurrent.Striped;
 import io.fabric8.kubernetes.api.model.HasMetadata;
+import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.Resource;
@@ -19,6 +20,7 @@ import io.moorage.crds.BucketClaim;
 import io.moorage.crds.CommonTypes.DeletionPolicy;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageUser;
+import io.moorage.crds.StorageUserSpecBuilder;
 import io.moorage.crds.Volume;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -87,15 +89,12 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
             return List.of();
         }
         String namespace = claim.getSpec().clusterRef().namespace();
-        String bucket = ClaimMark.bucketName(
+        List<String> buckets = ClaimMark.bucketNames(
                 claim.getMetadata().getNamespace(), claim.getMetadata().getName());
         return Stream.<Resource<? extends HasMetadata>>concat(
                         ClaimMark.userNames(claim).stream()
                                 .map(kubernetes.resources(StorageUser.class).inNamespace(namespace)::withName),
-                        Stream.of(kubernetes
-                                .resources(Volume.class)
-                                .inNamespace(namespace)
-                                .withName(bucket)))
+                        buckets.stream().map(kubernetes.resources(Volume.class).inNamespace(namespace)::withName))
                 .<HasMetadata>flatMap(resource -> Stream.ofNullable(resource.get()))
                 .toList();
     }
@@ -140,7 +139,7 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
         changeAll(objects, object -> release(object, DeletionPolicy.RETAIN));
     }
 
-    /** Suspends users, and makes buckets private and safe from deletion, until a rule admits their namespace again. */
+    /** Suspends users, and makes buckets private and safe from deletion, until their namespace is admitted again. */
     void withdrawAll(BucketClaim claim, Stream<HasMetadata> objects) {
         changeAll(objects, object -> {
             if (object instanceof StorageUser user) {
@@ -192,7 +191,9 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
             return false;
         }
         if (!(object instanceof Volume seen)) {
-            kubernetes.resource(object).delete();
+            Resource<StorageUser> user = kubernetes.resource((StorageUser) object);
+            Optional.ofNullable(user.get()).ifPresent(present -> keepRestrictions(present, mark.get()));
+            user.delete();
             return false;
         }
         Lock lock = lock(mark.get().namespace());
@@ -205,6 +206,27 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Moves an administrator's suspension and rate limits to a user without rights, so that a team cannot shed them with its claim. */
+    private void keepRestrictions(StorageUser user, ClaimMark mark) {
+        boolean isSuspended = ClaimMark.isSuspendedByAdministrator(user);
+        if (!isSuspended && user.getSpec().rateLimits() == null) {
+            return;
+        }
+        StorageUser keeper = new StorageUser();
+        keeper.setMetadata(new ObjectMetaBuilder()
+                .withNamespace(user.getMetadata().getNamespace())
+                .withName(ClaimMark.keeperName(
+                        mark.namespace(), user.getMetadata().getName()))
+                .withLabels(mark.labels())
+                .build());
+        keeper.setSpec(StorageUserSpecBuilder.builder()
+                .clusterRef(user.getSpec().clusterRef())
+                .suspended(isSuspended)
+                .rateLimits(user.getSpec().rateLimits())
+                .build());
+        kubernetes.resource(keeper).createOr(existing -> keeper);
     }
 
     private boolean releaseVolume(Volume volume, DeletionPolicy policy) {

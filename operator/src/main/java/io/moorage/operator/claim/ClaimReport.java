@@ -35,6 +35,7 @@ final class ClaimReport {
             Reason.LIMIT_EXCEEDED,
             Reason.BUCKET_NAME_TAKEN,
             Reason.PUBLIC_NOT_ALLOWED,
+            Reason.SETTING_NOT_ALLOWED,
             Reason.INVALID_VOLUME_SPEC,
             Reason.SECRET_NOT_OURS,
             Reason.DATA_LOST,

@@ -11,6 +11,9 @@ import io.fabric8.kubernetes.api.model.SecretBuilder;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.crds.BucketClaim;
+import io.moorage.crds.StorageCluster;
+import io.moorage.crds.StorageClusterStatus;
+import io.moorage.crds.StorageClusterStatus.ApiStatus;
 import io.moorage.crds.StorageUser;
 import io.moorage.operator.cluster.resources.ServerSideApply;
 import io.moorage.operator.common.CustomResources;
@@ -54,7 +57,8 @@ final class ClaimSecret {
     private final Secret desired;
 
     /** @param ofUser the Secret of the claim's StorageUser */
-    ClaimSecret(KubernetesClient kubernetes, BucketClaim claim, StorageUser user, Secret ofUser) {
+    ClaimSecret(
+            KubernetesClient kubernetes, BucketClaim claim, StorageCluster cluster, StorageUser user, Secret ofUser) {
         this.kubernetes = kubernetes;
         String name = claim.getMetadata().getName();
         desired = new SecretBuilder()
@@ -71,17 +75,26 @@ final class ClaimSecret {
                         .build())
                 .endMetadata()
                 .withType("Opaque")
-                .withData(entries(claim, user, ofUser.getData()))
+                .withData(entries(claim, cluster, user, ofUser.getData()))
                 .build();
     }
 
-    private static Map<String, String> entries(BucketClaim claim, StorageUser user, Map<String, String> ofUser) {
+    /** Returns the URL of S3 from outside of Kubernetes. */
+    static Optional<String> outsideAddress(StorageCluster cluster) {
+        return Optional.ofNullable(cluster.getStatus())
+                .map(StorageClusterStatus::api)
+                .map(ApiStatus::externalS3Endpoint);
+    }
+
+    private static Map<String, String> entries(
+            BucketClaim claim, StorageCluster cluster, StorageUser user, Map<String, String> ofUser) {
         Map<String, String> entries = new TreeMap<>();
         StorageUser.Grant grant = user.getSpec().grants().get(0);
         entries.put("BUCKET_NAME", encode(grant.volume()));
         Optional.ofNullable(grant.prefix()).ifPresent(prefix -> entries.put("BUCKET_PREFIX", encode(prefix)));
         entries.put("AWS_ENDPOINT_URL", ofUser.getOrDefault("endpoint", ""));
         entries.put("MOORAGE_API", ofUser.getOrDefault("restEndpoint", ""));
+        outsideAddress(cluster).ifPresent(url -> entries.put("PUBLIC_ENDPOINT_URL", encode(url)));
         entries.put("AWS_REGION", encode(REGION));
         entries.put("AWS_DEFAULT_REGION", encode(REGION));
         if (claim.getSpec().serviceAccounts().isEmpty()) {

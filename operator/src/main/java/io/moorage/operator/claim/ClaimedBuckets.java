@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -64,7 +65,7 @@ final class ClaimedBuckets {
         if (source != null) {
             return findSource(source, permit);
         }
-        Optional<Volume> cached = caches.volume(permit, permit.mark(claim).bucketName());
+        Optional<Volume> cached = choose(permit.mark(claim).bucketNames(), name -> caches.volume(permit, name));
         if (cached.isPresent()) {
             checkOwns(cached.get(), claim, permit);
         }
@@ -75,6 +76,7 @@ final class ClaimedBuckets {
             volume = admission.confirm(claim, permit, () -> bindKept(claim, permit));
         }
         volume = follow(volume, claim, permit, unmet);
+        volume = ClaimedSettings.follow(volume, claim, permit, release, unmet);
         if (bytes(claim) <= PromisedSpace.bytes(volume.getSpec().size())) {
             return volume;
         }
@@ -87,10 +89,15 @@ final class ClaimedBuckets {
         }
     }
 
+    /** Returns the Volume with the first of a bucket's names that has one. */
+    private static Optional<Volume> choose(List<String> names, Function<String, Optional<Volume>> lookUp) {
+        return names.stream().flatMap(name -> lookUp.apply(name).stream()).findFirst();
+    }
+
     private Volume findSource(ClaimSource source, ClaimPermit permit) throws ClaimRefusedException {
         boolean isBucket = source.kind() == SourceKind.BUCKET_CLAIM;
         Optional<Volume> found = isBucket
-                ? caches.volume(permit, ClaimMark.bucketName(permit.namespace(), source.name()))
+                ? choose(ClaimMark.bucketNames(permit.namespace(), source.name()), name -> caches.volume(permit, name))
                         .filter(volume -> !ClaimMark.claimUid(volume).isEmpty())
                         .filter(volume -> ClaimMark.of(volume)
                                 .filter(mark -> permit.owns(mark) && mark.name().equals(source.name()))
@@ -136,16 +143,16 @@ final class ClaimedBuckets {
                 || ClaimMark.of(volume)
                         .filter(mark -> permit.owns(mark) && mark.names(claim))
                         .isEmpty()) {
-            throw ClaimAdmission.nameTaken(claim, permit);
+            throw ClaimAdmission.nameTaken(volume.getMetadata().getName());
         }
     }
 
     private @Nullable Volume read(BucketClaim claim, ClaimPermit permit) throws ClaimRefusedException {
-        Volume volume = kubernetes
-                .resources(Volume.class)
-                .inNamespace(permit.clusterNamespace())
-                .withName(permit.mark(claim).bucketName())
-                .get();
+        var volumes = kubernetes.resources(Volume.class).inNamespace(permit.clusterNamespace());
+        Volume volume = choose(
+                        permit.mark(claim).bucketNames(),
+                        name -> Optional.ofNullable(volumes.withName(name).get()))
+                .orElse(null);
         if (volume != null) {
             checkOwns(volume, claim, permit);
         }
@@ -157,8 +164,9 @@ final class ClaimedBuckets {
         if (present != null) {
             return present;
         }
-        if (ledger.hasForeignData(claim)) {
-            throw ClaimAdmission.nameTaken(claim, permit);
+        String name = ledger.bucketName(claim);
+        if (ledger.hasForeignData(name)) {
+            throw ClaimAdmission.nameTaken(name);
         }
         VolumeSpecBuilder spec;
         try {
@@ -170,7 +178,7 @@ final class ClaimedBuckets {
         Volume volume = new Volume();
         volume.setMetadata(new ObjectMetaBuilder()
                 .withNamespace(permit.clusterNamespace())
-                .withName(mark.bucketName())
+                .withName(name)
                 .addToLabels(mark.labels())
                 .addToAnnotations(mark.annotations(claim))
                 .addToAnnotations(VolumeMarks.CHOSEN_SETTINGS, "deletionPolicy")

@@ -18,13 +18,15 @@ import io.moorage.crds.Volume;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.DerivedNames;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
  * Creates the StorageUser of a claim, and keeps it in step with the claim. The user has one grant of at most ReadWrite, which allows no
- * request that creates a volume or changes its settings. It keeps an administrator's other changes. Thread-safe.
+ * request that creates a volume or opens a bucket. It keeps an administrator's other changes. Thread-safe.
  */
 @NullMarked
 final class ClaimedUsers {
@@ -67,6 +69,12 @@ final class ClaimedUsers {
             annotations.put(CLAIM_ROTATION, rotation);
             annotations.put(Moorage.ROTATE_ANNOTATION, rotation);
         });
+        annotations.put(Moorage.BUCKET_ACTIONS_ANNOTATION, ClaimedSettings.actionsOfKey(claim, permit));
+        if (source != null) {
+            // The team can delete that Volume, and Kubernetes would collect an administrator's restrictions with the
+            // user.
+            user.getMetadata().setOwnerReferences(List.of());
+        }
         user.getMetadata().setLabels(permit.mark(claim).labels());
         user.getMetadata().setAnnotations(annotations);
         user.setSpec(StorageUserSpecBuilder.builder(user.getSpec())
@@ -103,6 +111,10 @@ final class ClaimedUsers {
 
     private StorageUser follow(BucketClaim claim, StorageUser user, StorageUser desired) {
         ObjectNode patch = rotationPatch(claim, user);
+        String actions = CustomResources.annotations(desired).get(Moorage.BUCKET_ACTIONS_ANNOTATION);
+        if (!Objects.equals(actions, CustomResources.annotations(user).get(Moorage.BUCKET_ACTIONS_ANNOTATION))) {
+            patch.withObject("/metadata/annotations").put(Moorage.BUCKET_ACTIONS_ANNOTATION, actions);
+        }
         if (!user.getSpec().grants().equals(desired.getSpec().grants())
                 || !user.getSpec().subjects().equals(desired.getSpec().subjects())
                 || !user.getMetadata()

@@ -70,14 +70,22 @@ final class NamespaceLedger {
                     .filter(mark -> permit.owns(mark)
                             && permit.clusterRef().equals(user.getSpec().clusterRef())
                             && user.getSpec().grants().stream()
-                                    .noneMatch(grant -> grant.volume().equals(mark.bucketName())))
+                                    .noneMatch(grant -> mark.bucketNames().contains(grant.volume())))
                     .ifPresent(mark -> accesses.add(mark.name()));
         }
     }
 
-    /** Whether a new Volume for the claim would adopt data that is not the namespace's. */
-    boolean hasForeignData(BucketClaim claim) {
-        String bucket = permit.mark(claim).bucketName();
+    /** Returns the name for a new Volume of the claim: the one under which data is stored, if there is any. */
+    String bucketName(BucketClaim claim) {
+        List<String> names = permit.mark(claim).bucketNames();
+        return names.stream()
+                .filter(name -> stored.stream().anyMatch(volume -> volume.name().equals(name)))
+                .findFirst()
+                .orElse(names.getFirst());
+    }
+
+    /** Whether a new Volume of this name would adopt data that is not the namespace's. */
+    boolean hasForeignData(String bucket) {
         return stored.stream()
                 .anyMatch(volume -> volume.name().equals(bucket)
                         && ClaimMark.parse(volume.claimedBy())

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.moorage.crds.Volume;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,18 @@ final class PublicPolicy {
         return policy.isObject()
                 && statements(policy).stream()
                         .allMatch(each -> each.path("Effect").asText().equals("Deny"));
+    }
+
+    /** Whether the policy may deny more than reading. */
+    static boolean deniesChanges(Volume volume) {
+        JsonNode policy = read(volume);
+        return !policy.isObject()
+                || statements(policy).stream()
+                        .filter(each -> each.path("Effect").asText().equals("Deny"))
+                        .map(each -> each.path("Action"))
+                        .flatMap(action -> action.isArray() ? action.valueStream() : Stream.of(action))
+                        .anyMatch(action -> !action.asText().startsWith("s3:Get")
+                                && !action.asText().startsWith("s3:List"));
     }
 
     /** Returns the Volume's policy with this statement added. */

@@ -40,14 +40,20 @@ public final class StoredVolumes {
                 : catalogs.recent(cluster, RECENT).map(StoredVolumes::list);
     }
 
-    /** Asks the storage nodes now. Returns empty if they are being asked already, or a group that may hold this name does not answer. */
-    public Optional<List<StoredVolume>> current(StorageCluster cluster, String name) {
-        Volume sought = new Volume();
-        sought.setMetadata(new ObjectMetaBuilder().withName(name).build());
-        sought.setSpec(VolumeSpecBuilder.builder().build());
+    /** Asks the storage nodes now. Returns empty if they are being asked already, or a group that may hold one of these names does not answer. */
+    public Optional<List<StoredVolume>> current(StorageCluster cluster, List<String> names) {
         return catalogs.fresh(cluster, Duration.ZERO)
-                .filter(catalog -> VolumeLocator.isConclusive(sought, cluster, catalog, catalogs.operations(cluster)))
+                .filter(catalog -> names.stream()
+                        .allMatch(name -> VolumeLocator.isConclusive(
+                                named(name), cluster, catalog, catalogs.operations(cluster))))
                 .map(StoredVolumes::list);
+    }
+
+    private static Volume named(String name) {
+        Volume volume = new Volume();
+        volume.setMetadata(new ObjectMetaBuilder().withName(name).build());
+        volume.setSpec(VolumeSpecBuilder.builder().build());
+        return volume;
     }
 
     private static List<StoredVolume> list(VolumeCatalog catalog) {

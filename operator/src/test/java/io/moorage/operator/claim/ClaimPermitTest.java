@@ -8,6 +8,7 @@ import io.fabric8.kubernetes.client.utils.KubernetesSerialization;
 import io.moorage.crds.StorageCluster;
 import io.moorage.crds.ValidationRules;
 import java.io.IOException;
+import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -66,15 +67,32 @@ class ClaimPermitTest {
     void bucketNamesAreValidAndDistinct() {
         String longest = "a".repeat(19) + "-" + "a".repeat(42);
         assertThat(List.of(
-                        ClaimMark.bucketName("a-b", "c"),
-                        ClaimMark.bucketName("a", "b-c"),
-                        ClaimMark.bucketName(longest + "1", "c"),
-                        ClaimMark.bucketName(longest + "2", "c"),
-                        ClaimMark.bucketName(longest, longest + "1"),
-                        ClaimMark.bucketName(longest, longest + "2")))
+                        newName("a-b", "c"),
+                        newName("a", "b-c"),
+                        newName("shop", "2026-logs"),
+                        newName("1", "2"),
+                        newName(longest + "1", "c"),
+                        newName(longest + "2", "c"),
+                        newName(longest, longest + "1"),
+                        newName(longest, longest + "2")))
                 .startsWith("a-b.c", "a.b-c")
                 .doesNotHaveDuplicates()
                 .allMatch(name -> name.length() <= 63 && name.matches(ValidationRules.DNS_SUBDOMAIN));
+    }
+
+    @Test
+    void everyNewBucketIsAHostForHadoop() {
+        for (int length = 1; length <= 63; length++) {
+            for (String name : List.of("7".repeat(length), "n".repeat(length))) {
+                String bucket = newName("s".repeat(40), name);
+                assertThat(bucket).hasSizeLessThanOrEqualTo(63);
+                assertThat(URI.create("s3a://" + bucket + "/key")).hasHost(bucket);
+            }
+        }
+    }
+
+    private static String newName(String namespace, String name) {
+        return ClaimMark.bucketNames(namespace, name).getFirst();
     }
 
     private static ClaimPermit withSettings(String fields) {

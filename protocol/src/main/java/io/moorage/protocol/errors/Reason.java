@@ -270,6 +270,7 @@ public enum Reason {
     LIMIT_EXCEEDED("The namespace would exceed its total size or its number of claims."),
     NAMESPACE_NOT_ALLOWED("The StorageCluster does not exist, or does not admit claims of the namespace."),
     PUBLIC_NOT_ALLOWED("The bucket may not be public."),
+    SETTING_NOT_ALLOWED("The bucket cannot get the cors, lifecycle or versioning that the claim asks for."),
     SIZE_KEPT("The bucket is larger than the claim asks for, and cannot shrink."),
     SOURCE_NOT_BOUND("The claim that spec.source names has no bucket in the StorageCluster."),
 

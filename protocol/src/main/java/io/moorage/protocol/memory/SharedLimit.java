@@ -22,6 +22,9 @@ public final class SharedLimit {
     /** Where it is bound, it turns each wait that the present thread asks for into the wait that applies. */
     public static final ScopedValue<UnaryOperator<Duration>> WAIT_RULE = ScopedValue.newInstance();
 
+    /** Ends the name of a share that anybody can use. All such shares together get at most half of the reserve. */
+    public static final String ANONYMOUS = " (anonymous)";
+
     private record Waiter(String user, int amount, Condition admitted) {}
 
     private final int limit;
@@ -126,8 +129,8 @@ public final class SharedLimit {
     }
 
     private boolean hasRoom(String user, int amount, boolean isNext) {
-        return (isNext && taken + amount <= limit)
-                || takenByUser.getOrDefault(user, 0) + amount <= withReserve(limit) - taken;
+        int most = user.endsWith(ANONYMOUS) ? limit + (withReserve(limit) - limit) / 2 : withReserve(limit);
+        return (isNext && taken + amount <= limit) || takenByUser.getOrDefault(user, 0) + amount <= most - taken;
     }
 
     private boolean take(String user, int amount, boolean isNext) {

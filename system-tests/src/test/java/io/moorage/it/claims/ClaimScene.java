@@ -5,13 +5,18 @@ import static io.moorage.it.claims.ClaimCluster.patch;
 import static io.moorage.it.claims.ClaimCluster.soon;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.common.collect.Iterables;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.fabric8.kubernetes.api.model.NamespaceBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.dsl.base.PatchContext;
+import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.moorage.crds.BucketClaim;
+import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageUser;
 import io.moorage.crds.Volume;
 import io.moorage.it.claims.Team.Bucket;
@@ -20,6 +25,7 @@ import io.moorage.protocol.ByteSize;
 import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -124,6 +130,47 @@ final class ClaimScene {
                 .orElseThrow();
     }
 
+    /** Waits for the user that keeps the restrictions of a deleted one. */
+    Resource<StorageUser> awaitKeeper(Team team) {
+        return soon().until(
+                        () -> kubernetes
+                                .resources(StorageUser.class)
+                                .inNamespace(NAMESPACE)
+                                .withLabel(Moorage.TEAM_LABEL, team.namespace)
+                                .resources()
+                                .filter(user -> user.item().getSpec().grants().isEmpty())
+                                .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow();
+    }
+
+    /** Creates and fills a Volume as a deleted claim leaves it. */
+    void createKept(Team team, String name, Bucket bucket) {
+        String uid = kubernetes
+                .namespaces()
+                .withName(team.namespace)
+                .require()
+                .getMetadata()
+                .getUid();
+        kubernetes
+                .resource("""
+                apiVersion: moorage.io/v1beta1
+                kind: Volume
+                metadata:
+                  {namespace: %s, name: %s, labels: {moorage.io/claim-namespace: %s}, annotations: {moorage.io/claimed-by: %3$s/%s/%s}}
+                spec: {clusterRef: {name: local}, replicas: 1, size: 1Mi, versioning: %s}
+                """.formatted(
+                        NAMESPACE, bucket.name, team.namespace, name, uid, team.hasVersions() ? "Enabled" : "Disabled"))
+                .create();
+        sign(platform, bucket);
+    }
+
+    void writePolicy(Bucket bucket, String policy) {
+        ObjectNode patch = JsonNodeFactory.instance.objectNode();
+        patch.putObject("spec").put("policy", policy);
+        volume(bucket).patch(PatchContext.of(PatchType.JSON_MERGE), patch.toString());
+    }
+
     void createClaim(Team team, String name, String fields) {
         cluster.create(
                 BucketClaim.class,
@@ -212,6 +259,22 @@ final class ClaimScene {
         for (Team team : teams) {
             for (Claim claim : team.claims.values()) {
                 boolean isItsBucket = team == owner && claim.bucket.equals(name);
+                if (claim.key != null) {
+                    assertThat(List.of(
+                                    claim.key.s3("HEAD", bucket.name, ""),
+                                    claim.key.s3("GET", bucket.name + "?location", "")))
+                            .as("%s finds %s", claim.key, bucket.name)
+                            .allMatch(answer -> (answer.statusCode() == 200) == isItsBucket);
+                    assertThat(claim.key.s3("GET", bucket.name + "?acl", "").statusCode() == 200)
+                            .as("%s reads a setting of %s", claim.key, bucket.name)
+                            .isEqualTo(isItsBucket && claim.prefix.isEmpty());
+                    if (!isItsBucket || !claim.isOwner) {
+                        assertThat(claim.key
+                                        .s3("DELETE", bucket.name + "?cors", "")
+                                        .statusCode())
+                                .isIn(403, 404);
+                    }
+                }
                 for (String file : isItsBucket ? FILES : FILES.subList(0, 1)) {
                     if (claim.key != null) {
                         boolean isGranted = isItsBucket && file.startsWith(claim.prefix);

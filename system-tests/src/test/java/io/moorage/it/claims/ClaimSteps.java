@@ -8,9 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.fabric8.kubernetes.api.model.Secret;
 import io.fabric8.kubernetes.client.dsl.Resource;
-import io.fabric8.kubernetes.client.dsl.base.PatchContext;
-import io.fabric8.kubernetes.client.dsl.base.PatchType;
-import io.fabric8.kubernetes.client.utils.Serialization;
 import io.moorage.crds.BucketClaim;
 import io.moorage.crds.StorageUser;
 import io.moorage.crds.Volume;
@@ -34,7 +31,7 @@ import java.util.function.Predicate;
 final class ClaimSteps {
     private static final String LARGE = "x".repeat(600 * 1024);
     private static final List<String> NAMES = List.of("b-c", "c", "l".repeat(62) + "1", "l".repeat(62) + "2", "0");
-    private static final String[] WORKING = {"Applied", "SizeKept", "VolumeFull", "VolumeNearlyFull"};
+    static final String[] WORKING = {"Applied", "SizeKept", "VolumeFull", "VolumeNearlyFull"};
 
     private final ClaimScene scene;
     private final Random random;
@@ -62,7 +59,12 @@ final class ClaimSteps {
                 Map.entry("withdraw", this::withdraw),
                 Map.entry("withdraw, and revoke", this::revokeWhileWithdrawn),
                 Map.entry("withdraw, and delete", this::deleteWhileWithdrawn),
-                Map.entry("withdraw a suspended user", this::withdrawSuspended),
+                Map.entry("suspend a user", this::suspend),
+                Map.entry("limit a user", this::limit),
+                Map.entry(
+                        "choose settings",
+                        team -> owner(team).ifPresent(name -> new SettingSteps(scene, team, name).run())),
+                Map.entry("keep a bucket whose name is no host", this::keepName),
                 Map.entry("deny while the team goes private", this::denyWhileToggling),
                 Map.entry("change the limit", this::changeLimit),
                 Map.entry("delete without an operator", this::deleteUnseen),
@@ -161,6 +163,8 @@ final class ClaimSteps {
             }
             team.claims.put(name, claim);
             scene.awaitNewKey(team, name);
+            assertThat(scene.user(team, name).require().getMetadata().getOwnerReferences())
+                    .isEmpty();
             scene.check();
             claim.mayWrite = !claim.mayWrite;
             patch(
@@ -352,20 +356,26 @@ final class ClaimSteps {
         whileWithdrawn(team, () -> {});
     }
 
-    /** Removes the team's rule for the time of an action. The claims that are left have their former keys afterwards. */
     private void whileWithdrawn(Team team, Runnable action) {
-        Map<String, Key> keys = new TreeMap<>();
         scene.writeRules(scene.teams.stream().filter(other -> other != team).toList());
+        whileLockedOut(team, "NamespaceNotAllowed", () -> {
+            action.run();
+            scene.writeRules(scene.teams);
+        });
+    }
+
+    /** Checks that a team is locked out, and runs an action that ends this. The claims that are left have their former keys afterwards. */
+    private void whileLockedOut(Team team, String reason, Runnable action) {
+        Map<String, Key> keys = new TreeMap<>();
         team.buckets.values().forEach(bucket -> bucket.isPublic = false);
         team.claims.forEach((name, claim) -> {
-            scene.awaitReason(team, name, "NamespaceNotAllowed");
-            Optional.ofNullable(claim.key).ifPresent(key -> keys.put(name, key));
+            scene.awaitReason(team, name, reason);
+            keys.put(name, claim.key);
             claim.key = null;
         });
         scene.suspendedKeys.addAll(keys.values());
         scene.check();
         action.run();
-        scene.writeRules(scene.teams);
         scene.suspendedKeys.removeAll(keys.values());
         team.claims.forEach((name, claim) -> {
             claim.key = keys.get(name);
@@ -409,20 +419,64 @@ final class ClaimSteps {
         });
     }
 
-    private void withdrawSuspended(Team team) {
+    /** The suspension of one user binds the team. It outlasts a withdrawal, and the deletion of the user's claim. */
+    private void suspend(Team team) {
         owner(team).ifPresent(name -> {
             Claim claim = team.claims.get(name);
             Key key = claim.key;
             patch(scene.user(team, name), "{'spec': {'suspended': true}}");
-            claim.key = null;
-            scene.suspendedKeys.add(key);
-            whileWithdrawn(team, () -> {});
-            scene.awaitReason(team, name, "Suspended");
-            scene.check();
-            patch(scene.user(team, name), "{'spec': {'suspended': false}}");
-            scene.suspendedKeys.remove(key);
-            claim.key = key;
+            whileLockedOut(team, "Suspended", () -> {
+                scene.writeRules(List.of());
+                scene.awaitReason(team, name, "NamespaceNotAllowed");
+                scene.writeRules(scene.teams);
+                scene.awaitReason(team, name, "Suspended");
+                scene.claim(team, name).delete();
+                claim.key = key;
+                claim.deletes = false;
+                forget(team, name);
+                Resource<StorageUser> keeper = scene.awaitKeeper(team);
+                scene.createClaim(team, "fresh", "size: " + MIB);
+                refuse(team, "fresh", "Suspended");
+                scene.check();
+                keeper.delete();
+            });
+            dropAccesses(team, name);
         });
+    }
+
+    /** The rate limit of one user also binds the key of the team's next claim. */
+    private void limit(Team team) {
+        owner(team).ifPresent(name -> {
+            patch(scene.user(team, name), "{'spec': {'rateLimits': {'requestsPerSecond': 1000}}}");
+            team.claims.get(name).deletes = false;
+            patch(scene.claim(team, name), "{'spec': {'deletionPolicy': 'Retain'}}");
+            delete(team, name);
+            Resource<StorageUser> keeper = scene.awaitKeeper(team);
+            claimBucket(team, name, MIB);
+            Key key = team.claims.get(name).key;
+            soon().until(() -> key.rest("GET", "/storage/whoami", "").body().contains("1000"));
+            keeper.delete();
+        });
+    }
+
+    /** The data has the name that its claim's name spells, and either has a Volume or is only on the storage nodes. */
+    private void keepName(Team team) {
+        String name = "2026-logs";
+        if (!team.outcome(name, MIB).equals("Applied")) {
+            return;
+        }
+        Bucket bucket = new Bucket();
+        bucket.name = team.namespace + "." + name;
+        bucket.owner = team.incarnation;
+        bucket.size = MIB;
+        team.buckets.put(name, bucket);
+        scene.createKept(team, name, bucket);
+        if (random.nextBoolean()) {
+            scene.volume(bucket).delete();
+            bucket.size = 0;
+            scene.check();
+        }
+        claimBucket(team, name, MIB);
     }
 
     /** The platform team adds a Deny just after the team has changed publicRead. The Deny stays, and the bucket can be public again. */
@@ -438,10 +492,7 @@ final class ClaimSteps {
                         {"Version":"2012-10-17","Statement":[{"Sid":"%s","Effect":"Deny","Principal":"*","Action":"s3:GetObject",\
                         "Resource":"arn:aws:s3:::%s/held/*"}]}""".formatted(sid, bucket.name);
                 LockSupport.parkNanos(random.nextInt(20_000_000));
-                scene.volume(bucket)
-                        .patch(
-                                PatchContext.of(PatchType.JSON_MERGE),
-                                Serialization.asJson(Map.of("spec", Map.of("policy", deny))));
+                scene.writePolicy(bucket, deny);
                 setPublic(team, name, false);
                 assertThat(scene.volume(bucket).get().getSpec().policy()).contains(sid);
             }

@@ -8,14 +8,11 @@ import java.util.List;
 /** The requests by which a team could store more than its size, or open its bucket to others, if its key allowed them. */
 final class GreedyRequests {
     private static final List<String> BUCKET_SETTINGS = List.of(
-            "versioning",
             "policy",
             "acl",
             "ownershipControls",
             "publicAccessBlock",
             "website",
-            "cors",
-            "lifecycle",
             "object-lock",
             "encryption",
             "notification",
@@ -28,6 +25,13 @@ final class GreedyRequests {
         for (String setting : BUCKET_SETTINGS) {
             isForbidden(key.s3("PUT", bucket + "?" + setting, ""));
         }
+        for (String setting :
+                List.of("cors", "lifecycle", "versioning", "policy", "acl", "encryption", "tagging", "notification")) {
+            assertThat(key.s3("GET", bucket + "?" + setting, "").statusCode())
+                    .as(setting)
+                    .isIn(200, 404);
+        }
+        assertThat(key.s3("PUT", bucket, "").statusCode()).isEqualTo(200);
         String more = bucket.substring(0, bucket.indexOf('.')) + ".extra";
         isForbidden(key.s3("PUT", more, ""));
         isForbidden(key.s3("DELETE", bucket, ""));

@@ -101,6 +101,16 @@ public final class Authorization {
         checkBypass(exchange, bucket, exchange.key());
     }
 
+    /** Checks HeadBucket or GetBucketLocation. @throws S3Exception AccessDenied */
+    public void checkFinds(S3Exchange exchange, Bucket bucket, Permission permission) {
+        if (exchange.http().authorizer().admitsTeam(permission.action(), bucket.name())) {
+            checkOwner(exchange, bucket, EXPECTED_OWNER);
+            exchange.http().chargeVolume(bucket.name());
+        } else {
+            check(exchange, bucket, permission);
+        }
+    }
+
     /**
      * Checks that the rights for an object also hold for the entry that the request is about to use.
      *

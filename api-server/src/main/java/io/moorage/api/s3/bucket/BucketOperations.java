@@ -80,9 +80,21 @@ public final class BucketOperations {
         CreateBucket request =
                 body.length == 0 ? CreateBucket.DEFAULT : BucketDocuments.createBucket(new ByteArrayInputStream(body));
         settings.awaitDeletionSeen(name, ControlPlane.DEFAULT_WAIT);
+        boolean lock = exchange.isTrue("x-amz-bucket-object-lock-enabled");
+        Optional<Bucket> ofTeam =
+                registry.find(name).filter(found -> exchange.http().authorizer().admitsTeam("s3:CreateBucket", name));
+        if (ofTeam.isPresent()) {
+            checkRepeats(exchange, ofTeam.get(), true, request, lock);
+        } else {
+            create(exchange, name, request, lock);
+        }
+        exchange.setHeader("Location", "/" + name);
+        exchange.respond(200);
+    }
+
+    private void create(S3Exchange exchange, String name, CreateBucket request, boolean lock) throws IOException {
         String owner = authorization.checkCreate(exchange, name);
         int replicas = replicas(request.location());
-        boolean lock = exchange.isTrue("x-amz-bucket-object-lock-enabled");
         boolean exists = registry.find(name).isPresent();
         // The second look-up finds a bucket that another request has created and filled meanwhile.
         if (!exists && settings.hasStoredEntries(name) && registry.find(name).isEmpty()) {
@@ -104,16 +116,16 @@ public final class BucketOperations {
                 owner,
                 config);
         if (exists || !create(name, replicas, s3, lock)) {
+            Bucket bucket = registry.find(name).orElseThrow(() -> new S3Exception(S3ErrorCode.OPERATION_ABORTED));
             checkRepeats(
                     exchange,
-                    registry.find(name).orElseThrow(() -> new S3Exception(S3ErrorCode.OPERATION_ABORTED)),
+                    bucket,
+                    exchange.principal().is(bucket.owner()) || bucket.owner().isEmpty(),
                     request,
                     lock);
         } else {
             exchange.http().audit().setRequested(Map.of("s3", s3, "objectLock", Map.of("enabled", lock)));
         }
-        exchange.setHeader("Location", "/" + name);
-        exchange.respond(200);
     }
 
     /** Returns false if another request has created the bucket meanwhile. */
@@ -157,9 +169,7 @@ public final class BucketOperations {
      *
      * @throws S3Exception BucketAlreadyExists, BucketAlreadyOwnedByYou
      */
-    private void checkRepeats(S3Exchange exchange, Bucket bucket, CreateBucket request, boolean lock) {
-        boolean isOwn =
-                exchange.principal().is(bucket.owner()) || bucket.owner().isEmpty();
+    private void checkRepeats(S3Exchange exchange, Bucket bucket, boolean isOwn, CreateBucket request, boolean lock) {
         Optional<Acl> otherAcl = acls.ofNewBucket(exchange, bucket.owner()).filter(acl -> !acl.equals(Acl.of(bucket)));
         if (!isOwn || otherAcl.filter(acl -> !acl.equals(Acl.PRIVATE)).isPresent()) {
             throw new S3Exception(S3ErrorCode.BUCKET_ALREADY_EXISTS).with("BucketName", bucket.name());

@@ -78,7 +78,7 @@ public final class FormUploads {
                 upload,
                 bucket,
                 fields,
-                put(upload, bucket.with(bucket.options().withUser(principal.name())), form, policy));
+                put(upload, bucket.with(bucket.options().withUser(principal.share(bucket.name()))), form, policy));
     }
 
     private static Headers options(Map<String, String> fields) throws IOException {

@@ -88,7 +88,7 @@ public final class Websites {
                     .orElseThrow(() -> new S3Exception(S3ErrorCode.NO_SUCH_WEBSITE_CONFIGURATION));
             serve(
                     exchange,
-                    bucket.with(bucket.options().withUser(exchange.principal().name())),
+                    bucket.with(bucket.options().withUser(exchange.principal().share(bucket.name()))),
                     bucket.website().orElseThrow());
         } catch (S3Exception e) {
             throw e.code() == S3ErrorCode.NOT_MODIFIED ? e : new ErrorPage(e);
