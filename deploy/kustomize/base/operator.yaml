@@ -310,7 +310,7 @@ spec:
             - name: LOG_FORMAT
               value: json
             - name: JAVA_TOOL_OPTIONS
-              value: "-XX:MaxRAMPercentage=50 -XX:+ExitOnOutOfMemoryError -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5 -XX:Tier3DelayOn=0 -XX:Tier3DelayOff=0 -XX:Tier2InvokeNotifyFreqLog=14 -XX:Tier2BackedgeNotifyFreqLog=17 -XX:Tier0ProfilingStartPercentage=2000 -XX:Tier4MinInvocationThreshold=5000 -XX:Tier4BackEdgeThreshold=400000 -XX:TypeProfileLevel=0 -XX:MaxInlineLevel=5 -XX:FreqInlineSize=70 -XX:InlineSmallCode=600"
+              value: "-XX:MaxRAMPercentage=50 -XX:+ExitOnOutOfMemoryError -Dsun.net.inetaddr.ttl=5 -Dnetworkaddress.cache.ttl=5 -XX:Tier3DelayOn=0 -XX:Tier3DelayOff=0 -XX:Tier2InvokeNotifyFreqLog=14 -XX:Tier2BackedgeNotifyFreqLog=17 -XX:Tier0ProfilingStartPercentage=2000 -XX:Tier4MinInvocationThreshold=5000 -XX:Tier4BackEdgeThreshold=400000 -XX:TypeProfileLevel=0 -XX:MaxInlineLevel=5 -XX:FreqInlineSize=70 -XX:InlineSmallCode=600 -XX:TieredStopAtLevel=1 -XX:TrimNativeHeapInterval=3000"
           ports:
             - name: health
               containerPort: 8081
