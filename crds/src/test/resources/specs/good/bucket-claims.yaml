@@ -16,6 +16,9 @@ spec:
   size: 10Gi
   publicRead: true
   deletionPolicy: Delete
+  versioning: Enabled
+  lifecycle: [{id: old, noncurrentDays: 7}]
+  cors: [{allowedMethods: [PUT], allowedOrigins: ["https://shop.example"]}]
 ---
 apiVersion: moorage.io/v1beta1
 kind: BucketClaim

@@ -152,7 +152,10 @@ final class ResourceGenerator {
             case "keep" -> List.of("last");
             case "containers" -> List.of("image");
             case "lifecycle" -> schema.get("properties").has("id") ? List.of("noncurrentDays") : List.of();
-            case "source", "spec" -> schema.get("properties").has("volumeRef") ? List.of("volumeRef") : List.of();
+            case "source", "spec" ->
+                schema.get("properties").has("publicRead")
+                        ? List.of("size")
+                        : schema.get("properties").has("volumeRef") ? List.of("volumeRef") : List.of();
             default -> List.of();
         };
     }
@@ -169,7 +172,7 @@ final class ResourceGenerator {
                                 : rules.contains("duration")
                                         ? "1h"
                                         : fitting(schema, TEXTS).findFirst().orElse("main"));
-            default -> JSON.numberNode(80);
+            default -> rules.contains("without an exponent") ? JSON.textNode("1Gi") : JSON.numberNode(80);
         };
     }
 
