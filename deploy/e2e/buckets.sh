@@ -229,7 +229,7 @@ as_team "$shop" delete persistentvolumeclaim files >/dev/null
 expect 403 "$of_files" "$mounted/one"
 
 step "withdrawal warns, suspends the keys, and deletes nothing"
-warning() { k patch storagecluster main --type merge --dry-run=server --patch "{\"spec\": {\"bucketClaims\": [$1]}}" 2>&1 >/dev/null; }
+warning() { { k patch storagecluster main --type merge --dry-run=server --patch "{\"spec\": {\"bucketClaims\": [$1]}}" >/dev/null; } 2>&1; }
 equal "the warning for another limit" "$(warning "${listed/100Gi/200Gi}, ${selected/10Mi/20Mi}")" ""
 grep -q "no longer lists $shop;" <(warning "$selected") || die "kubectl does not warn of a lost namespace"
 grep -q "loses a namespaceSelector" <(warning "$listed") || die "kubectl does not warn of a lost selector"
