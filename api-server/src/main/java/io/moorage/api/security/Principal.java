@@ -99,11 +99,12 @@ public record Principal(
         if (isAnonymous()) {
             return volume.isEmpty() ? "" : volume + SharedLimit.ANONYMOUS;
         }
-        return users.stream()
-                .filter(user -> user.team().exists())
-                .findFirst()
-                .map(User::share)
-                .orElse(name);
+        for (User user : users) {
+            if (user.team().exists()) {
+                return user.share();
+            }
+        }
+        return name;
     }
 
     /** Returns the users that pay rate limits: one for each team, and each user without a team. */

@@ -113,10 +113,8 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
         if (context.isPrimaryResourceDeleted()
                 || claim.isMarkedForDeletion()
                 || namespace.filter(HasMetadata::isMarkedForDeletion).isPresent()) {
-            boolean isWithdrawn = namespace.isPresent()
-                    && cluster.filter(
-                                    found -> findPermit(found, namespace.get()).isEmpty())
-                            .isPresent();
+            boolean isWithdrawn =
+                    namespace.isPresent() && cluster.isPresent() && !isAdmitted(cluster.get(), namespace.get());
             releaseDeleted(claim, isWithdrawn || context.isPrimaryResourceFinalStateUnknown());
             release.stopFollowing(claim);
             return UpdateControl.noUpdate();
@@ -129,7 +127,9 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
         // An unreadable cluster may have lost its rules only in our copy.
         Optional<StorageCluster> readable =
                 cluster.filter(found -> found.unreadable().isEmpty());
-        Optional<ClaimPermit> permit = readable.flatMap(found -> findPermit(found, namespace.get()));
+        Optional<ClaimPermit> byRule = readable.flatMap(found -> ClaimPermit.find(found, namespace.get()));
+        Optional<String> suspension = byRule.flatMap(parts().caches()::findSuspension);
+        Optional<ClaimPermit> permit = byRule.filter(any -> suspension.isEmpty());
         if (readable.isPresent() && permit.isEmpty()) {
             release.withdrawAll(claim, objectsOf(claim).filter(object -> isUsedBy(object, claim)));
         }
@@ -139,26 +139,22 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
         ClaimReport report = new ClaimReport(claim);
         if (permit.isPresent()) {
             provide(claim, permit.get(), report);
+        } else if (suspension.isPresent()) {
+            report.refusal = suspended(suspension.get());
         } else {
             report.refusal = cluster.isPresent()
                             && readable.isEmpty()
                             && objectsOf(claim).findAny().isPresent()
                     ? ClaimAdmission.postponed().why()
-                    : readable.filter(found ->
-                                    ClaimPermit.find(found, namespace.get()).isPresent())
-                            .flatMap(found -> parts().caches()
-                                    .findSuspension(found, claim.getMetadata().getNamespace()))
-                            .map(BucketClaimReconciler::suspended)
-                            .orElseGet(() -> notAllowed(claim));
+                    : notAllowed(claim);
         }
         return write(claim, report);
     }
 
-    private Optional<ClaimPermit> findPermit(StorageCluster cluster, Namespace namespace) {
+    private boolean isAdmitted(StorageCluster cluster, Namespace namespace) {
         return ClaimPermit.find(cluster, namespace)
-                .filter(permit -> parts().caches()
-                        .findSuspension(cluster, permit.namespace())
-                        .isEmpty());
+                .filter(permit -> parts().caches().findSuspension(permit).isEmpty())
+                .isPresent();
     }
 
     /** Returns the namespace in which a round for the claim acts; empty if this operator knows no such cluster. */

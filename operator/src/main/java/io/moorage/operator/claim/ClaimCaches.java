@@ -218,12 +218,11 @@ final class ClaimCaches {
     }
 
     /** Returns the name of a user by which an administrator has suspended a namespace in a cluster. */
-    Optional<String> findSuspension(StorageCluster cluster, String team) {
-        return users.byIndex(SUSPENDING, team).stream()
-                .filter(user -> user.getMetadata()
-                                .getNamespace()
-                                .equals(cluster.getMetadata().getNamespace())
-                        && user.getSpec().clusterRef().name().equals(name(cluster)))
+    Optional<String> findSuspension(ClaimPermit permit) {
+        return users.byIndex(SUSPENDING, permit.namespace()).stream()
+                .filter(user ->
+                        permit.clusterNamespace().equals(user.getMetadata().getNamespace())
+                                && permit.clusterRef().equals(user.getSpec().clusterRef()))
                 .map(ClaimCaches::name)
                 .min(Comparator.naturalOrder());
     }
