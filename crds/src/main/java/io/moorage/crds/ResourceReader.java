@@ -57,7 +57,7 @@ final class ResourceReader {
     static MoorageResource<?, ?> read(Class<?> type, JsonNode document) throws IOException {
         var resource = (MoorageResource<Object, Object>) JSON.treeToValue(JSON.createObjectNode(), type);
         if (document.hasNonNull("metadata")) {
-            resource.setMetadata(JSON.treeToValue(document.get("metadata"), ObjectMeta.class));
+            resource.setMetadata(JSON.treeToValue(metadata(type, document), ObjectMeta.class));
         }
         JavaType[] parts = JSON.constructType(type).findTypeParameters(MoorageResource.class);
         ResourceReader reader = new ResourceReader(resource, document);
@@ -66,6 +66,17 @@ final class ResourceReader {
             resource.setStatus(reader.readableFields("status", reader.fields("status"), parts[1]));
         }
         return resource;
+    }
+
+    /**
+     * Leaves out managedFields, which would be most of a resource's memory in every cache. A write without them leaves them as they are.
+     * Only a Volume that may still inherit settings needs them, to tell its creator's choices from defaults.
+     */
+    private static JsonNode metadata(Class<?> type, JsonNode document) {
+        boolean mayInherit = type == Volume.class && !document.path("status").hasNonNull("volumeId");
+        return !mayInherit && document.get("metadata") instanceof ObjectNode fields
+                ? JSON.createObjectNode().<ObjectNode>setAll(fields).without("managedFields")
+                : document.get("metadata");
     }
 
     /** The default status exists only to make deployment tools wait. Our programs read it as no status. */

@@ -49,6 +49,7 @@ import io.moorage.operator.volume.StoredVolumes;
 import io.moorage.operator.volume.VolumeCatalogs;
 import io.moorage.operator.volume.VolumeReconciler;
 import io.moorage.protocol.InProcess;
+import io.moorage.protocol.memory.ProcessSize;
 import io.moorage.protocol.tasks.OnDemandPool;
 import io.moorage.protocol.tasks.TaskRunner;
 import java.time.Duration;
@@ -108,7 +109,11 @@ public final class MoorageOperator implements AutoCloseable {
                     .withKubernetesClient(kubernetes)
                     .withCloseClientOnStop(false)
                     .withExecutorService(new OnDemandPool(
-                            "reconcile", ConfigurationService.DEFAULT_RECONCILIATION_THREADS_NUMBER, Integer.MAX_VALUE))
+                            "reconcile",
+                            oneProcess.isPresent()
+                                    ? ConfigurationService.DEFAULT_RECONCILIATION_THREADS_NUMBER
+                                    : ProcessSize.operatorRounds(),
+                            Integer.MAX_VALUE))
                     .withWorkflowExecutorService(new OnDemandPool(
                             "workflow",
                             ConfigurationService.DEFAULT_WORKFLOW_EXECUTOR_THREAD_NUMBER,

@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +73,7 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
     private final ClaimRelease release;
     private final EventRecorder events;
     private final InstantSource clock;
+    private final TeamQueues queues = new TeamQueues();
     private volatile @Nullable Parts prepared;
 
     /** @param watched the namespaces of the clusters; empty for all */
@@ -99,7 +101,7 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
                 admission,
                 new ClaimedBuckets(kubernetes, caches, admission, release, events),
                 new ClaimedUsers(kubernetes, caches, admission, release));
-        return caches.sources();
+        return Stream.concat(caches.sources().stream(), Stream.of(queues)).toList();
     }
 
     private Parts parts() {
@@ -108,11 +110,20 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
 
     @Override
     public UpdateControl<BucketClaim> reconcile(BucketClaim claim, Context<BucketClaim> context) {
+        try {
+            return step(claim, context);
+        } finally {
+            queues.wakeNext(claim.getMetadata().getNamespace());
+        }
+    }
+
+    private UpdateControl<BucketClaim> step(BucketClaim claim, Context<BucketClaim> context) {
         Optional<Namespace> namespace = parts().caches().namespace(claim);
         Optional<StorageCluster> cluster = parts().caches().cluster(claim);
         if (context.isPrimaryResourceDeleted()
                 || claim.isMarkedForDeletion()
                 || namespace.filter(HasMetadata::isMarkedForDeletion).isPresent()) {
+            queues.forget(claim);
             boolean isWithdrawn =
                     namespace.isPresent() && cluster.isPresent() && !isAdmitted(cluster.get(), namespace.get());
             releaseDeleted(claim, isWithdrawn || context.isPrimaryResourceFinalStateUnknown());
@@ -136,19 +147,22 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
         if (claim.unreadable().isPresent() || isOfAnotherOperator(claim)) {
             return UpdateControl.noUpdate();
         }
-        ClaimReport report = new ClaimReport(claim);
-        if (permit.isPresent()) {
-            provide(claim, permit.get(), report);
-        } else if (suspension.isPresent()) {
-            report.refusal = suspended(suspension.get());
-        } else {
-            report.refusal = cluster.isPresent()
-                            && readable.isEmpty()
-                            && objectsOf(claim).findAny().isPresent()
-                    ? ClaimAdmission.postponed().why()
-                    : notAllowed(claim);
+        Supplier<UpdateControl<BucketClaim>> answer = () -> {
+            ClaimReport report = new ClaimReport(claim);
+            permit.ifPresentOrElse(
+                    found -> provide(claim, found, report),
+                    () -> report.refusal = suspension
+                            .map(BucketClaimReconciler::suspended)
+                            .orElseGet(() -> withoutRule(claim, cluster.isPresent() && readable.isEmpty())));
+            return write(claim, report);
+        };
+        // The round of a claim that has something may end a key or a public policy, which must not wait.
+        if (objectsOf(claim).anyMatch(object -> isUsedBy(object, claim))) {
+            queues.forget(claim);
+            return answer.get();
         }
-        return write(claim, report);
+        return queues.runOrQueue(claim, answer)
+                .orElseGet(() -> UpdateControl.<BucketClaim>noUpdate().rescheduleAfter(INTERVAL));
     }
 
     private boolean isAdmitted(StorageCluster cluster, Namespace namespace) {
@@ -198,12 +212,8 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
                 });
     }
 
-    /** Returns the users and then the Volumes of the claim, and of deleted claims of its name. */
     private Stream<HasMetadata> objectsOf(BucketClaim claim) {
-        String team = claim.getMetadata().getNamespace();
-        return Stream.<HasMetadata>concat(
-                        parts().caches().usersOf(team).stream(), parts().caches().volumesOf(team).stream())
-                .filter(object -> isNamedAfter(object, claim));
+        return parts().caches().objectsOf(claim);
     }
 
     private static boolean isNamedAfter(HasMetadata object, BucketClaim claim) {
@@ -212,6 +222,12 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
 
     private static boolean isUsedBy(HasMetadata object, BucketClaim claim) {
         return ClaimMark.claimUid(object).equals(claim.getMetadata().getUid());
+    }
+
+    private Explanation withoutRule(BucketClaim claim, boolean isClusterUnreadable) {
+        return isClusterUnreadable && objectsOf(claim).findAny().isPresent()
+                ? ClaimAdmission.postponed().why()
+                : notAllowed(claim);
     }
 
     /** A team cannot tell a cluster that refuses it from one that does not exist. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes checking a namespace's limits and adding to its share one step. A cache may refuse a claim, so that refused claims cost no
- * requests. Only Kubernetes and the storage nodes themselves can admit one. Thread-safe.
+ * requests. To admit one, this class asks the storage nodes, and Kubernetes for all that the caches may lack. Thread-safe.
  */
 @NullMarked
 final class ClaimAdmission {
@@ -34,12 +34,14 @@ final class ClaimAdmission {
     private final ClaimCaches caches;
     private final StoredVolumes stored;
     private final ClaimRelease release;
+    private final TeamObjects teams;
 
     ClaimAdmission(KubernetesClient kubernetes, ClaimCaches caches, StoredVolumes stored, ClaimRelease release) {
         this.kubernetes = kubernetes;
         this.caches = caches;
         this.stored = stored;
         this.release = release;
+        this.teams = new TeamObjects(kubernetes, release);
     }
 
     /** Returns the ledger by the caches; empty if the storage nodes have not been asked yet. */
@@ -55,9 +57,9 @@ final class ClaimAdmission {
     /** Makes the addition if the claim fits the limits. */
     <R> R admit(BucketClaim claim, ClaimPermit permit, Addition<R> addition) throws ClaimRefusedException {
         recentLedger(permit).orElseThrow(ClaimAdmission::postponed).checkFits(claim);
-        return confirm(claim, permit, () -> {
-            List<HasMetadata> objects =
-                    release.list(permit.clusterNamespace(), ClaimMark.NAMESPACE_LABEL + "=" + permit.namespace());
+        return whileCurrent(claim, permit, () -> {
+            List<HasMetadata> objects = teams.find(
+                    permit, caches.objectsOf(permit.namespace()).filter(object -> isInCluster(object, permit)));
             // Asked last, so that the data of a Volume that has just been deleted is complete.
             List<StoredVolume> volumes = stored.current(
                             permit.cluster(), permit.mark(claim).bucketNames())
@@ -65,12 +67,31 @@ final class ClaimAdmission {
             NamespaceLedger ledger = new NamespaceLedger(
                     permit, only(Volume.class, objects, permit), only(StorageUser.class, objects, permit), volumes);
             ledger.checkFits(claim);
+            expectWrites(claim, permit);
             return addition.make(ledger);
         });
     }
 
-    /** Makes the binding if the claim and its namespace still exist. The caches may pair a new claim with a deleted namespace. */
+    /** Makes the binding if the claim and its namespace still exist. */
     <R> R confirm(BucketClaim claim, ClaimPermit permit, Binding<R> binding) throws ClaimRefusedException {
+        return whileCurrent(claim, permit, () -> {
+            expectWrites(claim, permit);
+            return binding.make();
+        });
+    }
+
+    /** The user of a claim with a bucket counts towards no limit. */
+    private void expectWrites(BucketClaim claim, ClaimPermit permit) {
+        release.noteBinding(claim);
+        if (claim.getSpec().source() == null) {
+            teams.expectWrites(permit, Volume.class, permit.mark(claim).bucketNames());
+        } else {
+            teams.expectWrites(permit, StorageUser.class, List.of(ClaimMark.userName(claim)));
+        }
+    }
+
+    /** The caches may pair a new claim with a deleted namespace. */
+    private <R> R whileCurrent(BucketClaim claim, ClaimPermit permit, Binding<R> binding) throws ClaimRefusedException {
         Lock lock = release.lock(permit.namespace());
         lock.lock();
         try {
@@ -80,7 +101,6 @@ final class ClaimAdmission {
                             claim.getMetadata().getUid())) {
                 throw postponed();
             }
-            release.noteBinding(claim);
             return binding.make();
         } finally {
             lock.unlock();
@@ -93,10 +113,13 @@ final class ClaimAdmission {
 
     private static <R> List<R> only(Class<R> type, List<? extends HasMetadata> objects, ClaimPermit permit) {
         return objects.stream()
-                .filter(object -> type.isInstance(object)
-                        && permit.clusterNamespace().equals(object.getMetadata().getNamespace()))
+                .filter(object -> type.isInstance(object) && isInCluster(object, permit))
                 .map(type::cast)
                 .toList();
+    }
+
+    private static boolean isInCluster(HasMetadata object, ClaimPermit permit) {
+        return permit.clusterNamespace().equals(object.getMetadata().getNamespace());
     }
 
     static ClaimRefusedException postponed() {

@@ -107,6 +107,8 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
     public UpdateControl<StorageCluster> reconcile(StorageCluster cluster, Context<StorageCluster> context) {
         // Each object is younger than its claim, so the claims are listed last.
         List<HasMetadata> objects = list(cluster.getMetadata().getNamespace(), ClaimMark.NAMESPACE_LABEL);
+        Set<String> known = new HashSet<>(followed.values());
+        objects.removeIf(object -> ClaimMark.claimUid(object).isEmpty() || known.contains(ClaimMark.claimUid(object)));
         if (!objects.isEmpty()) {
             Set<String> claims = kubernetes.resources(BucketClaim.class).inAnyNamespace().list().getItems().stream()
                     .map(claim -> claim.getMetadata().getUid())

@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Watches the Kubernetes objects of storage clusters. A change starts a round of the object's cluster, and the rounds
@@ -56,6 +57,8 @@ final class ClusterInformers {
             Secret.class);
 
     private final Map<Class<?>, InformerEventSource<? extends HasMetadata, StorageCluster>> sources = new HashMap<>();
+
+    private final Map<Class<?>, Function<HasMetadata, String>> clusterNames = new HashMap<>();
 
     private final List<Class<? extends HasMetadata>> labelledTypes;
 
@@ -137,6 +140,7 @@ final class ClusterInformers {
                         .build(),
                 context);
         sources.put(type, source);
+        clusterNames.put(type, object -> clusterName.apply(type.cast(object)));
         return source;
     }
 
@@ -145,8 +149,14 @@ final class ClusterInformers {
         if (LABELLED_TYPES.contains(type) && !labelledTypes.contains(type)) {
             return List.of();
         }
-        return sources.get(type).getSecondaryResources(cluster).stream()
-                .map(type::cast)
-                .toList();
+        Function<HasMetadata, String> clusterName = clusterNames.get(type);
+        // The SDK's set of secondary resources hashes every field of each, which is slow with hundreds of Volumes.
+        Stream<? extends HasMetadata> objects = clusterName == null
+                ? sources.get(type).getSecondaryResources(cluster).stream()
+                : sources.get(type)
+                        .list(
+                                cluster.getMetadata().getNamespace(),
+                                object -> cluster.getMetadata().getName().equals(clusterName.apply(object)));
+        return objects.map(type::cast).toList();
     }
 }

@@ -45,6 +45,9 @@ public enum MemoryLimit {
     /** The names in one listing of an object store. */
     LISTED_NAMES(Kind.HEAP,    64, 1 << 30, 64, 1 << 30),
 
+    /** The operator's running rounds, with what they read from Kubernetes and from storage nodes. */
+    ROUNDS(Kind.HEAP,          12,   50,   0,    0),
+
     /** The part of a command's plan for which no temporary directory has room. */
     PLAN(Kind.HEAP,            32, 1 << 30,  0,    0),
 

@@ -20,6 +20,7 @@ public record ProcessSize(int machineCores, long heapBytes, long bufferBytes, bo
     private static final long HEAP_BYTES_PER_CORE = 48 * MIB;
 
     private static final int MIN_CORES = 2;
+    private static final int MIN_ROUNDS = 8;
 
     private static volatile boolean runsAllPrograms;
 
@@ -75,6 +76,11 @@ public record ProcessSize(int machineCores, long heapBytes, long bufferBytes, bo
     /** Returns how many long bodies an API server has memory for, without the reserve. */
     public int uploads() {
         return sharedBytes(MemoryLimit.UPLOADS) / StoreLimits.BLOCK_BYTES;
+    }
+
+    /** Returns how many rounds an operator with its own process may run at once. Each counts with 1 MiB. */
+    public static int operatorRounds() {
+        return (int) Math.max(MIN_ROUNDS, bytesOfHeap(MemoryLimit.ROUNDS) / MIB);
     }
 
     /** Returns how many threads of a storage node may send extents. */

@@ -99,6 +99,7 @@ class ProcessSizeTest {
     /** The limits that each program uses, and its buffers as a percentage of its heap. */
     enum Program {
         COMMAND(100, List.of(List.of(PLAN))),
+        OPERATOR(100, List.of(List.of(MemoryLimit.ROUNDS))),
         API_SERVER(40, List.of(OF_CLIENT, OF_API)),
         /** The mover runs few uploads, so their blocks do not count. */
         MOVER(40, List.of(OF_CLIENT.subList(1, OF_CLIENT.size()), List.of(LISTED_NAMES))),

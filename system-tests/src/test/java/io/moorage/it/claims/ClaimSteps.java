@@ -14,6 +14,7 @@ import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpecBuilder;
 import io.moorage.it.claims.Team.Bucket;
 import io.moorage.it.claims.Team.Claim;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,6 +24,7 @@ import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 
 /**
  * What the teams and the platform team do. Each step changes the cluster and the model alike. A team takes back a refused wish, because
@@ -47,6 +49,7 @@ final class ClaimSteps {
                 Map.entry("claim a taken name", team -> claimBucket(team, ClaimScene.TAKEN, MIB)),
                 Map.entry("claim the name of a Secret", this::claimOwnSecret),
                 Map.entry("claim access", this::claimAccess),
+                Map.entry("claim many at once", this::claimManyAtOnce),
                 Map.entry("resize", this::resize),
                 Map.entry("go public", this::togglePublic),
                 Map.entry("fill and delete", this::fillAndDelete),
@@ -290,6 +293,23 @@ final class ClaimSteps {
                 scene.claim(team, name).delete();
             }
         }
+    }
+
+    private void claimManyAtOnce(Team team) {
+        long room = Math.max(0, Math.min(Team.MAX_CLAIMS - team.count(), (team.maxSize - team.total()) / MIB));
+        List<String> names = IntStream.range(0, 12).mapToObj(i -> "many-" + i).toList();
+        names.forEach(name -> scene.createClaim(team, name, "size: 1Mi, deletionPolicy: Delete"));
+        List<String> granted = names.stream()
+                .filter(name -> scene.awaitReason(team, name, "Applied", "LimitExceeded")
+                                .getStatus()
+                                .bucket()
+                        != null)
+                .toList();
+        assertThat(granted).hasSizeLessThanOrEqualTo((int) room);
+        // The refused claims go first, because they would get the room of the others.
+        names.stream()
+                .sorted(Comparator.comparing(granted::contains))
+                .forEach(name -> scene.claim(team, name).delete());
     }
 
     private void askForMore(Team team) {
