@@ -4,7 +4,7 @@
 #
 # common.sh has more settings. This scenario also needs the image that the page names.
 # No other release on this Kubernetes may have bucketClaims.enabled, because its roles would reach the teams of this scenario.
-# Needs: helm jq
+# Needs: helm jq openssl
 set -euo pipefail
 home=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=deploy/e2e/common.sh

@@ -243,6 +243,17 @@ is_defined() { # CUSTOM-RESOURCE-DEFINITION
   found=$(kubectl get customresourcedefinition "$1" --ignore-not-found --output name) || die "cannot tell whether Kubernetes has $1"
   [ -n "$found" ]
 }
+define() { # DEFINITION GO-MODULE PATH
+  if is_defined "$1"; then return; fi
+  local module
+  module=$(cd "$work" && go mod download -json "$2") || die "cannot download $2: $(jq --raw-output .Error <<<"$module")"
+  kubectl apply --server-side --filename "$(jq --raw-output .Dir <<<"$module")/$3" >/dev/null
+}
+define_gateway_api() { define backendtlspolicies.gateway.networking.k8s.io sigs.k8s.io/gateway-api@v1.5.1 config/crd/standard; }
+need_local_machine() { # sets $machine to its address
+  machine=$(kubectl get nodes --output 'jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}')
+  [[ $(ip -brief address) == *" $machine/"* ]] || skip "Kubernetes does not run on this machine, so Traefik would not reach its pods"
+}
 # Some provisioners give a retained disk to the next claim of its name, and the scenario would then delete that disk's data.
 need_unused() { # NAMESPACE...: for a scenario that must use these names
   local name taken

@@ -14,8 +14,7 @@ home=$(cd "$(dirname "$0")/../.." && pwd)
 python=${E2E_PYTHON:-python3} disk_gib=8
 edge=203.0.113.1 outsider=203.0.113.7 port=18443 network=moorage-outside
 "$python" -c 'import boto3' 2>/dev/null || skip "$python lacks boto3; set E2E_PYTHON"
-machine=$(kubectl get nodes --output 'jsonpath={.items[0].status.addresses[?(@.type=="InternalIP")].address}')
-[[ $(ip -brief address) == *" $machine/"* ]] || skip "Kubernetes does not run on this machine, so Traefik would not reach its pods"
+need_local_machine
 if is_defined httproutes.gateway.networking.k8s.io && ! is_defined backendtlspolicies.gateway.networking.k8s.io; then
   skip "needs the Gateway API 1.4 or newer, and does not replace the installed one"
 fi
@@ -27,12 +26,6 @@ delete_more() {
   kubectl delete gatewayclass "$id"
 }
 
-define() { # DEFINITION GO-MODULE PATH
-  if is_defined "$1"; then return; fi
-  local module
-  module=$(cd "$work" && go mod download -json "$2") || die "cannot download $2: $(jq --raw-output .Error <<<"$module")"
-  kubectl apply --server-side --filename "$(jq --raw-output .Dir <<<"$module")/$3" >/dev/null
-}
 problems() { get storagecluster/main "{.status.conditions[?(@.type=='Degraded')].reason} {.status.furtherProblems[*].reason}"; }
 reports() { problems | grep -w "$1"; }
 api_status() { is "$(get storagecluster/main "{.status.api.$1}")" "$2"; }
@@ -93,7 +86,7 @@ printf 'apiVersion: %s\nkind: StorageUser\nmetadata: {name: root}\nspec: {cluste
   k apply --filename - >/dev/null
 is_defined httproutes.gateway.networking.k8s.io ||
   wait_for 90 "the missing definitions are reported" reports GatewayApiMissing
-define backendtlspolicies.gateway.networking.k8s.io sigs.k8s.io/gateway-api@v1.5.1 config/crd/standard
+define_gateway_api
 define serverstransports.traefik.io github.com/traefik/traefik/v3@v3.7.11 docs/content/reference/dynamic-configuration/kubernetes-crd-definition-v1.yml
 wait_for 90 "the missing Gateway is reported" reports RouteNotAccepted
 
