@@ -57,7 +57,8 @@ rules() { change "\"bucketClaims\": [$1]"; }
 listed='{"namespaces": ["'$shop'"], "maxSize": "100Gi", "maxClaims": 10, "allowPublicRead": true}'
 selected='{"namespaceSelector": {"matchLabels": {"team": "'$id'"}}, "maxSize": "10Mi", "maxClaims": 3}'
 hello=$shop.uploads/docs/hello.txt
-equal "sections of the page" "$(sections $page | wc -l)" 6
+# clients.sh runs the section about browsers.
+equal "sections of the page" "$(sections $page | wc -l)" 7
 
 # ------------------------------------------------------------------------------------------------------------------------------
 step "without the chart's value, neither a team nor the operator has a right for claims"
