@@ -123,12 +123,14 @@ public class BucketClaim extends MoorageResource<BucketClaim.BucketClaimSpec, Bu
             @JsonPropertyDescription(
                     "Which web sites may access the bucket from their scripts (CORS). The first rule that matches applies. If omitted, the key can set these rules over S3.")
             @Size(max = 100)
+            @JsonInclude(JsonInclude.Include.NON_NULL)
             @Nullable
             List<BucketTypes.CorsRule> cors,
 
             @JsonPropertyDescription(
                     "Deletes objects, versions and incomplete uploads by their age. If omitted, the key can set these rules over S3.")
             @Size(max = 100)
+            @JsonInclude(JsonInclude.Include.NON_NULL)
             @Nullable
             List<BucketTypes.LifecycleRule> lifecycle,
 

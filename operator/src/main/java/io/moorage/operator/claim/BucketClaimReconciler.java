@@ -30,6 +30,7 @@ import io.moorage.operator.volume.StoredVolumes;
 import io.moorage.protocol.errors.Reason;
 import io.moorage.protocol.tasks.TimeScale;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
@@ -60,6 +61,9 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
     private static final Duration INTERVAL = TimeScale.pause(Duration.ofMinutes(1));
 
     private static final Duration POSTPONED = TimeScale.pause(Duration.ofSeconds(2));
+
+    /** How long the operator of a cluster that this one does not watch has for its first answer to a claim. */
+    private static final Duration HEAD_START = TimeScale.pause(Duration.ofSeconds(10));
 
     /** Reasons that need no warning. */
     private static final Set<Reason> ROUTINE =
@@ -147,6 +151,13 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
         if (claim.unreadable().isPresent() || isOfAnotherOperator(claim)) {
             return UpdateControl.noUpdate();
         }
+        if (!isWatched(claim)
+                && claim.getStatus() == null
+                && Instant.parse(claim.getMetadata().getCreationTimestamp())
+                        .plus(HEAD_START)
+                        .isAfter(clock.instant())) {
+            return UpdateControl.<BucketClaim>noUpdate().rescheduleAfter(HEAD_START);
+        }
         Supplier<UpdateControl<BucketClaim>> answer = () -> {
             ClaimReport report = new ClaimReport(claim);
             permit.ifPresentOrElse(
@@ -178,11 +189,14 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
                 .map(cluster -> cluster.getMetadata().getNamespace());
     }
 
+    private boolean isWatched(BucketClaim claim) {
+        return parts().caches()
+                .isWatched(Strings.nullToEmpty(claim.getSpec().clusterRef().namespace()));
+    }
+
     /** Whether another operator has answered a claim on a cluster that this one does not watch. */
     private boolean isOfAnotherOperator(BucketClaim claim) {
-        return !parts().caches()
-                        .isWatched(
-                                Strings.nullToEmpty(claim.getSpec().clusterRef().namespace()))
+        return !isWatched(claim)
                 && claim.getStatus() != null
                 && StatusConditions.find(claim.getStatus().conditions(), Moorage.READY)
                         .filter(ready -> Reason.NAMESPACE_NOT_ALLOWED.is(ready.getReason()))
@@ -300,9 +314,13 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
                 });
         boolean isPostponed = Stream.concat(Stream.ofNullable(report.refusal), report.unmet.stream())
                 .anyMatch(why -> why.reason() == Reason.CLUSTER_NOT_READY);
-        UpdateControl<BucketClaim> control = status.equals(previous)
-                ? UpdateControl.noUpdate()
-                : UpdateControl.patchStatus(CustomResources.statusPatch(claim, new BucketClaim(), status));
+        BucketClaim patch = CustomResources.statusPatch(claim, new BucketClaim(), status);
+        if (!isWatched(claim)) {
+            // The cluster's own operator may have answered since, and its answer must stand.
+            patch.getMetadata().setResourceVersion(claim.getMetadata().getResourceVersion());
+        }
+        UpdateControl<BucketClaim> control =
+                status.equals(previous) ? UpdateControl.noUpdate() : UpdateControl.patchStatus(patch);
         return control.rescheduleAfter(isPostponed ? POSTPONED : INTERVAL);
     }
 }

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.crds.BucketClaim;
 import io.moorage.crds.BucketClaim.BucketClaimSpec;
+import io.moorage.crds.BucketTypes.Versioning;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeSpec;
 import io.moorage.operator.cluster.resources.ServerSideApply;
@@ -109,6 +110,11 @@ final class ClaimedSettings {
         if (PublicPolicy.deniesChanges(volume)) {
             return Optional.of(
                     "the bucket's policy has a Deny that it could get around; remove it, or ask an administrator");
+        }
+        // The storage nodes would keep versioning on while there are versions, which only they can tell.
+        if (wanted.equals(JSON.valueToTree(Versioning.DISABLED))
+                && volume.getSpec().versioning() != Versioning.DISABLED) {
+            return Optional.of("the bucket has had versioning, which can only be suspended; set it to Suspended");
         }
         return wanted.toString().length() > MAX_CHARS
                 ? Optional.of("it has more than 256 KiB as JSON; shorten it")

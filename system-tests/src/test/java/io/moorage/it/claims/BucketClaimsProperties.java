@@ -2,6 +2,7 @@ package io.moorage.it.claims;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.moorage.crds.BucketClaim;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -52,6 +53,20 @@ class BucketClaimsProperties {
                         .endpointUrl()
                         .toUri())
                 .hasToString(service + "/shop.uploads");
+    }
+
+    @Example
+    void aClaimOnAClusterThatNoOperatorWatchesIsRefused() {
+        BucketClaim claim = cluster.create(
+                BucketClaim.class,
+                ClaimCluster.NAMESPACE,
+                "mistyped",
+                "spec: {clusterRef: {name: local, namespace: elsewhere}, size: 1Mi}");
+        BucketClaim answered =
+                ClaimCluster.soon().until(cluster.kubernetes.resource(claim)::get, found -> found.getStatus() != null);
+
+        assertThat(ClaimScene.condition(answered, "Ready").getReason()).isEqualTo("NamespaceNotAllowed");
+        cluster.kubernetes.resource(claim).delete();
     }
 
     @Property(tries = 1, seed = "104", shrinking = ShrinkingMode.OFF, edgeCases = EdgeCasesMode.NONE)

@@ -55,6 +55,11 @@ final class SettingSteps {
                 assertThat(send("GET", setting, "").body()).contains("of-claim").doesNotContain("of-key"));
         ask(setting, "null", WORKING);
         soon().until(() -> send("GET", setting, "").statusCode() == 404);
+        awaitPut(setting, ofKey, 200);
+        ask(setting, "[]", WORKING);
+        awaitPut(setting, ofKey, 403);
+        soon().until(() -> send("GET", setting, "").statusCode() == 404);
+        ask(setting, "null", WORKING);
     }
 
     /** Leaves the versioning as it was, because the model counts by it. */
@@ -67,8 +72,11 @@ final class SettingSteps {
         } else {
             String enabled = "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>";
             awaitPut("versioning", enabled, 200);
-            ask("versioning", "'Disabled'", WORKING);
+            ask("versioning", "'Disabled'", "SettingNotAllowed");
             awaitPut("versioning", enabled, 403);
+            assertThat(send("GET", "versioning", "").body()).contains("Enabled");
+            patch(scene.volume(bucket), "{'spec': {'versioning': 'Disabled'}}");
+            scene.awaitReason(team, name, WORKING);
             soon().until(() -> !send("GET", "versioning", "").body().contains("Enabled"));
         }
         ask("versioning", "null", WORKING);
