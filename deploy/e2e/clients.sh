@@ -56,7 +56,8 @@ unchanged=0 all=0
 while IFS='|' read -r -u 3 _ names line _; do
   variable=$(sed -n 's/^ *`{name: \([A-Za-z_]*\), value: "\(.*\)"}`.*/\1=\2/p; s/^ *`\(SET .*\)`.*/DUCKDB_SETTING=\1/p
     s/^ *`\(keytool .*\)`.*/FIRST_COMMAND=\1/p' <<<"$line")
-  for client in $(sed 's/the SDKs\{0,1\} for//; s/rclone 1/rclone-1/; s/ and / /; s/,//g' <<<"$names"); do
+  read -r -a clients < <(sed 's/the SDKs\{0,1\} for//; s/rclone 1/rclone-1/; s/ and / /; s/,//g' <<<"$names")
+  for client in "${clients[@]}"; do
     works "$shop" "$client" ${variable:+"$variable"} || die "$client fails${variable:+ with $variable}: $(tail -n 5 "$work/errors")"
     all=$((all + 1))
     [ -n "$variable" ] || unchanged=$((unchanged + 1))
@@ -99,7 +100,8 @@ edge_key=$(openssl x509 -in "$work/edge.crt" -noout -pubkey | openssl pkey -pubi
 page_shows() {
   chromium --headless --no-sandbox --no-proxy-server --user-data-dir="$(mktemp -d -p "$work")" --ignore-certificate-errors-spki-list="$edge_key" \
     --host-resolver-rules='MAP s3.gateway.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1' --virtual-time-budget=20000 --dump-dom "$origin/" \
-    2>/dev/null | grep '<body>' | tee /dev/stderr | grep -q "<body>$1"
+    2>/dev/null >"$work/page"
+  is "$(sed -n 's|.*<body>\([^<]*\).*|\1|p' "$work/page")" "$1"
 }
 wait_for 90 "the browser blocks the upload" page_shows blocked
 substitutions+=(-e "s|https://shop.example.org|$origin|")
