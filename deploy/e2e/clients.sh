@@ -64,7 +64,10 @@ while IFS='|' read -r -u 3 _ names line _; do
   done
 done 3< <(sed -n '/^| client |/,/^$/p' "$home/docs/$page" | sed '1,2d; /^$/d')
 equal "the clients in the table" "$all" 14
-number "$unchanged of $all clients need no further line"
+if in_pod "$blog" "$tools/python/bin/aws" s3 cp "s3://$shop.uploads/boto3" - </dev/null 2>"$work/errors" || ! grep -q Forbidden "$work/errors"; then
+  die "$blog is not refused an object of $shop: $(cat "$work/errors")"
+fi
+number "$unchanged of $all clients need no further line to trust the cluster"
 
 step "the Secret names the address of a Gateway"
 openssl req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=edge -keyout "$work/edge.key" -out "$work/edge.crt" \
@@ -97,16 +100,16 @@ fetch("$link", {method: "PUT", body: new File(["from a browser"], "photo.jpg", {
 HTML
 python3 -m http.server --bind 127.0.0.1 --directory "$work/site" "${origin##*:}" >/dev/null 2>&1 &
 edge_key=$(openssl x509 -in "$work/edge.crt" -noout -pubkey | openssl pkey -pubin -outform der | openssl dgst -sha256 -binary | base64)
-page_shows() {
+page_shows() { # TEXT ORIGIN
   chromium --headless --no-sandbox --no-proxy-server --user-data-dir="$(mktemp -d -p "$work")" --ignore-certificate-errors-spki-list="$edge_key" \
-    --host-resolver-rules='MAP s3.gateway.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1' --virtual-time-budget=20000 --dump-dom "$origin/" \
+    --host-resolver-rules='MAP s3.gateway.test 127.0.0.1, MAP localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1' --virtual-time-budget=20000 --dump-dom "$2/" \
     2>/dev/null >"$work/page"
   is "$(sed -n 's|.*<body>\([^<]*\).*|\1|p' "$work/page")" "$1"
 }
-wait_for 90 "the browser blocks the upload" page_shows blocked
 substitutions+=(-e "s|https://shop.example.org|$origin|")
 run_section $page "Upload from a browser"
-wait_for 90 "the page has uploaded the file" page_shows "status 200"
+wait_for 90 "the page has uploaded the file" page_shows "status 200" "$origin"
+page_shows blocked "${origin/127.0.0.1/localhost}" || die "the page of another origin is not blocked"
 # shellcheck disable=SC2016
 equal "the file" "$(in_pod "$shop" sh -c "$tools"'/python/bin/aws s3 cp "s3://$BUCKET_NAME/photo.jpg" -' </dev/null)" "from a browser"
 summary

@@ -25,7 +25,8 @@ operators() { kubectl --namespace "$system" get pods --selector app.kubernetes.i
 check_operators() { # notes their anonymous memory
   local machine
   operators >"$work/operators"
-  jq --exit-status 'all(.items[].status.containerStatuses[]; .restartCount == 0)' "$work/operators" >/dev/null ||
+  jq --exit-status --argjson uids "$first_uids" '[.items[].metadata.uid] == $uids and all(.items[].status.containerStatuses[]; .restartCount == 0)' \
+    "$work/operators" >/dev/null ||
     die "an operator has restarted: $(jq --compact-output '[.items[].status.containerStatuses[].lastState]' "$work/operators")"
   for machine in $(jq --raw-output '[.items[].spec.nodeName] | unique[]' "$work/operators"); do
     kubectl get --raw "/api/v1/nodes/$machine/proxy/stats/summary?only_cpu_and_memory=true" |
@@ -39,20 +40,23 @@ timed() { # RECORD COMMAND...: appends the command's seconds to that file
 }
 claim_beside() {
   manifest "beside-$SECONDS" | kubectl --namespace "$other" create --filename - >/dev/null
-  kubectl --namespace "$other" wait bucketclaims --all --for condition=Ready --timeout "${patience}s" >/dev/null || die "the second team gets no bucket"
+  kubectl --namespace "$other" wait bucketclaims --all --for condition=Ready --timeout 90s >/dev/null || die "the second team gets no bucket within 90 s"
 }
 watch_until() { # WHAT COMMAND...
   local limit=$((SECONDS + 3 * patience))
   until "${@:2}"; do
     [ $SECONDS -lt $limit ] || die "timeout: $1"
     check_operators
-    timed beside claim_beside
+    timed "beside-$2" claim_beside
     kubectl --namespace "$other" delete bucketclaims --all --wait=false >/dev/null
     sleep 5
   done
 }
 are_ready() { [ "$(kubectl --namespace "$crowd" get bucketclaims | grep -c ' True ')" = "$count" ]; }
-are_gone() { [ -z "$(k get volumes,storageusers --selector "moorage.io/claim-namespace=$crowd" --no-headers 2>/dev/null)" ]; }
+are_gone() {
+  local left
+  left=$(k get volumes,storageusers --selector "moorage.io/claim-namespace=$crowd" --output name) && [ -z "$left" ]
+}
 come() {
   for n in $(seq "$count"); do manifest "app-$n"; done | kubectl --namespace "$crowd" create --filename - >/dev/null
   watch_until "all claims are Ready" are_ready
@@ -74,15 +78,18 @@ for values in ${E2E_VALUES:-values-small.yaml values-minikube.yaml values.yaml};
   fi
   recovered
   k rollout status deployment/main-api --timeout "${patience}s" >/dev/null
-  rm -f "$work"/{mib,beside,coming,going}
+  rm -f "$work"/{mib,beside-*,coming,going}
+  touch "$work"/beside-are_{ready,gone}
+  first_uids=$(operators | jq --exit-status --compact-output '[.items[] | select(.metadata.deletionTimestamp == null).metadata.uid] | select(length > 0)')
   end=$((SECONDS + ${E2E_SECONDS:-1800}))
   while [ $SECONDS -lt $end ]; do
     timed coming come
     timed going go
-    say "Ready after $(tail -n 1 "$work/coming") s, gone after $(tail -n 1 "$work/going") s; MiB: $(spread mib); the second team's seconds: $(spread beside)"
+    say "Ready after $(tail -n 1 "$work/coming") s, gone after $(tail -n 1 "$work/going") s; MiB: $(spread mib)"
   done
   check_operators
   number "$values, limit $(jq --raw-output '.items[0].spec.containers[0].resources.limits.memory' "$work/operators"): $(wc -l <"$work/coming") times;" \
-    "MiB: $(spread mib); seconds until all are Ready: $(spread coming); of the second team: $(spread beside)"
+    "MiB: $(spread mib); seconds until all are Ready: $(spread coming);" \
+    "of the second team while they come: $(spread beside-are_ready); while they go: $(spread beside-are_gone)"
 done
 summary

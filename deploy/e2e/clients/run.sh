@@ -75,13 +75,13 @@ END
 version: 0.1
 log: {level: error, accesslog: {disabled: true}}
 http: {addr: "127.0.0.1:5000"}
-storage: {s3: {region: $AWS_REGION, regionendpoint: "$AWS_ENDPOINT_URL", bucket: $BUCKET_NAME, rootdirectory: /registry}}
+storage: {s3: {region: $AWS_REGION, regionendpoint: "$AWS_ENDPOINT_URL", bucket: $BUCKET_NAME, rootdirectory: /registry}, redirect: {disable: true}}
 END
     "$tools/debian/usr/bin/docker-registry" serve registry.yaml >&2 &
     trap 'kill $!' EXIT
     blobs=http://127.0.0.1:5000/v2/app/blobs digest=sha256:$(sha256sum hello | cut -d ' ' -f 1)
     upload=$(curl -fsS --retry 5 --retry-delay 1 --retry-connrefused -X POST -w '%header{location}' "$blobs/uploads/")
-    curl -fsS -T hello "$upload&digest=$digest" && curl -fsSL --cacert /var/run/moorage/ca.crt "$blobs/$digest"
+    curl -fsS -T hello "$upload&digest=$digest" && curl -fsS "$blobs/$digest"
     ;;
   *) echo "there is no client $2" >&2 && exit 64 ;;
 esac

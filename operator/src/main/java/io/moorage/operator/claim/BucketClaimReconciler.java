@@ -1,5 +1,6 @@
 package io.moorage.operator.claim;
 
+import java.util.stream.Collectors;
 import com.google.common.base.Strings;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Namespace;
@@ -209,9 +210,10 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
                 .namespace(claim)
                 .filter(namespace -> !namespace.isMarkedForDeletion())
                 .isPresent();
-        Stream.concat(
-                        objectsOf(claim),
-                        release.readRecent(claim).stream().filter(object -> isNamedAfter(object, claim)))
+        List<HasMetadata> cached = objectsOf(claim).toList();
+        Set<String> names = cached.stream().filter(object -> isUsedBy(object, claim))
+                .map(object -> object.getMetadata().getName()).collect(Collectors.toSet());
+        Stream.concat(cached.stream(), release.readRecent(claim, names).stream().filter(object -> isNamedAfter(object, claim)))
                 .forEach(object -> {
                     DeletionPolicy last = isUsedBy(object, claim) && !keepsData
                             ? claim.getSpec().deletionPolicy()

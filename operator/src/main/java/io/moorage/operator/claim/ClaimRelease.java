@@ -83,8 +83,12 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
         bound.add(claim.getMetadata().getUid());
     }
 
-    /** Asks Kubernetes for the users and then the Volume of a claim, if the caches may lack what its rounds have written. */
-    List<HasMetadata> readRecent(BucketClaim claim) {
+    /**
+     * Asks Kubernetes for the users and then the Volume of a claim, if the caches may lack what its rounds have written.
+     *
+     * @param cached the names of the objects that the caches show as this claim's
+     */
+    List<HasMetadata> readRecent(BucketClaim claim, Set<String> cached) {
         if (!bound.contains(claim.getMetadata().getUid())) {
             return List.of();
         }
@@ -92,9 +96,9 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
         List<String> buckets = ClaimMark.bucketNames(
                 claim.getMetadata().getNamespace(), claim.getMetadata().getName());
         return Stream.<Resource<? extends HasMetadata>>concat(
-                        ClaimMark.userNames(claim).stream()
+                        ClaimMark.userNames(claim).stream().filter(name -> !cached.contains(name))
                                 .map(kubernetes.resources(StorageUser.class).inNamespace(namespace)::withName),
-                        buckets.stream().map(kubernetes.resources(Volume.class).inNamespace(namespace)::withName))
+                        buckets.stream().filter(name -> !cached.contains(name)).map(kubernetes.resources(Volume.class).inNamespace(namespace)::withName))
                 .<HasMetadata>flatMap(resource -> Stream.ofNullable(resource.get()))
                 .toList();
     }
@@ -239,7 +243,9 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
                     .putNull(ClaimMark.CLAIM_UID)
                     .putNull(ClaimMark.WITHDRAWN);
         }
-        patch(volume, patch);
+        if (isKept || PublicPolicy.isIn(volume) || volume.getSpec().deletionPolicy() != DeletionPolicy.DELETE) {
+            patch(volume, patch);
+        }
         if (!isKept) {
             kubernetes.resource(volume).delete();
         }

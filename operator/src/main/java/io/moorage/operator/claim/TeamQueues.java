@@ -24,6 +24,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class TeamQueues extends AbstractEventSource<Void, BucketClaim> {
     private static final int ROUNDS_PER_TEAM = 2;
+    private static final int EXTRA_RETRIES = 2;
 
     @GuardedBy("this")
     private final Multiset<String> running = HashMultiset.create();
@@ -40,17 +41,18 @@ final class TeamQueues extends AbstractEventSource<Void, BucketClaim> {
     }
 
     /**
-     * Does the work now, or returns empty and queues the claim. A claim whose work has failed is not queued, but fails in the same way again:
-     * a round without an error would end the SDK's back-off.
+     * Does the work now, or returns empty and queues the claim. A claim whose work has failed is not queued, because a round without an
+     * error would end the SDK's back-off. It runs beside the others, or fails in the same way again if too many retries run.
      */
     <R> Optional<R> runOrQueue(BucketClaim claim, Supplier<R> work) {
         String team = claim.getMetadata().getNamespace();
         ResourceID id = ResourceID.fromResource(claim);
         synchronized (this) {
-            if (running.count(team) >= ROUNDS_PER_TEAM) {
-                if (lastFailures.containsKey(id)) {
-                    throw lastFailures.get(id);
-                }
+            RuntimeException lastFailure = lastFailures.get(id);
+            if (lastFailure != null && running.count(team) >= ROUNDS_PER_TEAM + EXTRA_RETRIES) {
+                throw lastFailure;
+            }
+            if (lastFailure == null && running.count(team) >= ROUNDS_PER_TEAM) {
                 waiting.put(team, id, false);
                 return Optional.empty();
             }

@@ -49,22 +49,30 @@ class TeamQueuesTest {
     }
 
     @Test
-    void aFailingClaimKeepsFailingUntilItsWorkSucceeds() {
+    void aFewFailedClaimsAreRetriedAtOnceAndTheOthersKeepFailing() {
         RuntimeException failure = new IllegalStateException("refused");
-        assertThatThrownBy(() -> queues.runOrQueue(claim("shop", "a"), () -> {
-                    throw failure;
-                }))
-                .isSameAs(failure);
+        for (String name : List.of("a", "b", "c")) {
+            assertThatThrownBy(() -> queues.runOrQueue(claim("shop", name), () -> {
+                        throw failure;
+                    }))
+                    .isSameAs(failure);
+        }
 
-        whileShopIsBusy(() -> assertThatThrownBy(() -> run("shop", "a")).isSameAs(failure));
-        assertThat(run("shop", "a")).isPresent();
-        whileShopIsBusy(() -> assertThat(run("shop", "a")).isEmpty());
+        whileShopIsBusy(() -> {
+            whileRunning("a", "b", () -> assertThatThrownBy(() -> run("shop", "c")).isSameAs(failure));
+            assertThat(run("shop", "c")).isPresent();
+            assertThat(run("shop", "c")).isEmpty();
+        });
     }
 
     private void whileShopIsBusy(Runnable action) {
+whileRunning("first", "second", action);
+}
+
+private void whileRunning(String first, String second, Runnable action) {
         assertThat(queues.runOrQueue(
-                        claim("shop", "first"),
-                        () -> queues.runOrQueue(claim("shop", "second"), () -> {
+                        claim("shop", first),
+                        () -> queues.runOrQueue(claim("shop", second), () -> {
                             action.run();
                             return true;
                         })))
