@@ -7,6 +7,7 @@ import io.javaoperatorsdk.operator.Operator;
 import io.javaoperatorsdk.operator.api.config.ConfigurationService;
 import io.javaoperatorsdk.operator.api.config.ControllerConfigurationOverrider;
 import io.javaoperatorsdk.operator.api.config.LeaderElectionConfigurationBuilder;
+import io.javaoperatorsdk.operator.api.monitoring.AggregatedMetrics;
 import io.javaoperatorsdk.operator.api.reconciler.Reconciler;
 import io.javaoperatorsdk.operator.monitoring.micrometer.MicrometerMetrics;
 import io.javaoperatorsdk.operator.processing.Controller;
@@ -28,6 +29,7 @@ import io.moorage.operator.cluster.resources.ClusterResources.Platform;
 import io.moorage.operator.common.ClusterClients;
 import io.moorage.operator.common.ClusterMemories;
 import io.moorage.operator.common.EventRecorder;
+import io.moorage.operator.common.FairRoundPool;
 import io.moorage.operator.common.IsolatedReconciler;
 import io.moorage.operator.common.LeasedReconciler;
 import io.moorage.operator.common.Names;
@@ -104,23 +106,23 @@ public final class MoorageOperator implements AutoCloseable {
             MeterRegistry registry,
             boolean applyStatus,
             Optional<OneProcess> oneProcess) {
+        FairRoundPool pool = new FairRoundPool(
+                oneProcess.isPresent()
+                        ? ConfigurationService.DEFAULT_RECONCILIATION_THREADS_NUMBER
+                        : ProcessSize.operatorRounds());
         operator = new Operator(overrider -> {
             overrider
                     .withKubernetesClient(kubernetes)
                     .withCloseClientOnStop(false)
-                    .withExecutorService(new OnDemandPool(
-                            "reconcile",
-                            oneProcess.isPresent()
-                                    ? ConfigurationService.DEFAULT_RECONCILIATION_THREADS_NUMBER
-                                    : ProcessSize.operatorRounds(),
-                            Integer.MAX_VALUE))
+                    .withExecutorService(pool)
                     .withWorkflowExecutorService(new OnDemandPool(
                             "workflow",
                             ConfigurationService.DEFAULT_WORKFLOW_EXECUTOR_THREAD_NUMBER,
                             Integer.MAX_VALUE))
                     .withReconciliationTerminationTimeout(SHUTDOWN_TIMEOUT)
                     .withUseSSAToPatchPrimaryResource(applyStatus)
-                    .withMetrics(RetriedErrors.with(MicrometerMetrics.withoutPerResourceMetrics(registry)));
+                    .withMetrics(RetriedErrors.with(new AggregatedMetrics(
+                            List.of(MicrometerMetrics.withoutPerResourceMetrics(registry), pool))));
             config.leaseName()
                     .ifPresent(lease -> overrider.withLeaderElectionConfiguration(
                             LeaderElectionConfigurationBuilder.aLeaderElectionConfiguration(lease)

@@ -1,6 +1,5 @@
 package io.moorage.operator.claim;
 
-import java.util.stream.Collectors;
 import com.google.common.base.Strings;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.Namespace;
@@ -38,6 +37,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -169,7 +169,8 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
             return write(claim, report);
         };
         // The round of a claim that has something may end a key or a public policy, which must not wait.
-        if (objectsOf(claim).anyMatch(object -> isUsedBy(object, claim))) {
+        // The SDK would take a queued retry for a success.
+        if (context.getRetryInfo().isPresent() || objectsOf(claim).anyMatch(object -> isUsedBy(object, claim))) {
             queues.forget(claim);
             return answer.get();
         }
@@ -211,9 +212,13 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
                 .filter(namespace -> !namespace.isMarkedForDeletion())
                 .isPresent();
         List<HasMetadata> cached = objectsOf(claim).toList();
-        Set<String> names = cached.stream().filter(object -> isUsedBy(object, claim))
-                .map(object -> object.getMetadata().getName()).collect(Collectors.toSet());
-        Stream.concat(cached.stream(), release.readRecent(claim, names).stream().filter(object -> isNamedAfter(object, claim)))
+        Set<String> names = cached.stream()
+                .filter(object -> isUsedBy(object, claim))
+                .map(object -> object.getMetadata().getName())
+                .collect(Collectors.toSet());
+        Stream.concat(
+                        cached.stream(),
+                        release.readRecent(claim, names).stream().filter(object -> isNamedAfter(object, claim)))
                 .forEach(object -> {
                     DeletionPolicy last = isUsedBy(object, claim) && !keepsData
                             ? claim.getSpec().deletionPolicy()

@@ -96,9 +96,12 @@ public final class ClaimRelease implements Reconciler<StorageCluster> {
         List<String> buckets = ClaimMark.bucketNames(
                 claim.getMetadata().getNamespace(), claim.getMetadata().getName());
         return Stream.<Resource<? extends HasMetadata>>concat(
-                        ClaimMark.userNames(claim).stream().filter(name -> !cached.contains(name))
+                        ClaimMark.userNames(claim).stream()
+                                .filter(name -> !cached.contains(name))
                                 .map(kubernetes.resources(StorageUser.class).inNamespace(namespace)::withName),
-                        buckets.stream().filter(name -> !cached.contains(name)).map(kubernetes.resources(Volume.class).inNamespace(namespace)::withName))
+                        buckets.stream()
+                                .filter(name -> !cached.contains(name))
+                                .map(kubernetes.resources(Volume.class).inNamespace(namespace)::withName))
                 .<HasMetadata>flatMap(resource -> Stream.ofNullable(resource.get()))
                 .toList();
     }

@@ -9,7 +9,6 @@ import io.javaoperatorsdk.operator.processing.event.Event;
 import io.javaoperatorsdk.operator.processing.event.ResourceID;
 import io.javaoperatorsdk.operator.processing.event.source.AbstractEventSource;
 import io.moorage.crds.BucketClaim;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -17,14 +16,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Lets only a few new claims of each namespace work at once. All reconcilers share one pool of threads with one queue, so a team with
- * hundreds of new claims would otherwise delay everyone. A claim that waits here holds no thread, and gets a new round when another round
- * of its team ends. Thread-safe.
+ * Lets only a few new claims of each namespace work at once. Otherwise hundreds of them would fill the namespace's queue of rounds, and the
+ * revocation of a key would wait behind them. A claim that waits here holds no thread, and gets a new round when another round of its team
+ * ends. Thread-safe.
  */
 @NullMarked
 final class TeamQueues extends AbstractEventSource<Void, BucketClaim> {
     private static final int ROUNDS_PER_TEAM = 2;
-    private static final int EXTRA_RETRIES = 2;
 
     @GuardedBy("this")
     private final Multiset<String> running = HashMultiset.create();
@@ -33,26 +31,16 @@ final class TeamQueues extends AbstractEventSource<Void, BucketClaim> {
     @GuardedBy("this")
     private final Table<String, ResourceID, Boolean> waiting = HashBasedTable.create();
 
-    @GuardedBy("this")
-    private final Map<ResourceID, RuntimeException> lastFailures = new HashMap<>();
-
     TeamQueues() {
         super(Void.class, "queues-of-teams");
     }
 
-    /**
-     * Does the work now, or returns empty and queues the claim. A claim whose work has failed is not queued, because a round without an
-     * error would end the SDK's back-off. It runs beside the others, or fails in the same way again if too many retries run.
-     */
+    /** Does the work now, or returns empty and queues the claim. */
     <R> Optional<R> runOrQueue(BucketClaim claim, Supplier<R> work) {
         String team = claim.getMetadata().getNamespace();
         ResourceID id = ResourceID.fromResource(claim);
         synchronized (this) {
-            RuntimeException lastFailure = lastFailures.get(id);
-            if (lastFailure != null && running.count(team) >= ROUNDS_PER_TEAM + EXTRA_RETRIES) {
-                throw lastFailure;
-            }
-            if (lastFailure == null && running.count(team) >= ROUNDS_PER_TEAM) {
+            if (running.count(team) >= ROUNDS_PER_TEAM) {
                 waiting.put(team, id, false);
                 return Optional.empty();
             }
@@ -61,11 +49,6 @@ final class TeamQueues extends AbstractEventSource<Void, BucketClaim> {
         }
         try {
             return Optional.of(work.get());
-        } catch (RuntimeException e) {
-            synchronized (this) {
-                lastFailures.put(id, e);
-            }
-            throw e;
         } finally {
             synchronized (this) {
                 running.remove(team);
@@ -76,7 +59,6 @@ final class TeamQueues extends AbstractEventSource<Void, BucketClaim> {
     /** To be called for a claim that is deleted, or needs no queue any more. */
     synchronized void forget(BucketClaim claim) {
         waiting.remove(claim.getMetadata().getNamespace(), ResourceID.fromResource(claim));
-        lastFailures.remove(ResourceID.fromResource(claim));
     }
 
     /** To be called at the end of every round. A round without work may have come from the queue, which must move on. */

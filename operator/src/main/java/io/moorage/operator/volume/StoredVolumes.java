@@ -40,9 +40,9 @@ public final class StoredVolumes {
                 : catalogs.recent(cluster, RECENT).map(StoredVolumes::list);
     }
 
-    /** Asks the storage nodes now. Returns empty if they are being asked already, or a group that may hold one of these names does not answer. */
+    /** Asks the storage nodes now. Returns empty if another query takes long, or a group that may hold one of these names does not answer. */
     public Optional<List<StoredVolume>> current(StorageCluster cluster, List<String> names) {
-        return catalogs.fresh(cluster, Duration.ZERO)
+        return catalogs.current(cluster)
                 .filter(catalog -> names.stream()
                         .allMatch(name -> VolumeLocator.isConclusive(
                                 named(name), cluster, catalog, catalogs.operations(cluster))))

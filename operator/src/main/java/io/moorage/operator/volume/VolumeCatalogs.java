@@ -1,5 +1,6 @@
 package io.moorage.operator.volume;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.moorage.crds.StorageCluster;
 import io.moorage.operator.common.ClusterMemories;
@@ -27,8 +28,10 @@ public final class VolumeCatalogs implements AutoCloseable {
 
     private static final Duration MAX_AGE = Duration.ofSeconds(60);
 
+    private static final Duration MAX_WAIT = Duration.ofSeconds(2);
+
     private static final class CachedCatalog {
-        private final ReentrantLock refreshing = new ReentrantLock();
+        private final ReentrantLock refreshing = new ReentrantLock(true);
         private volatile VolumeCatalog catalog;
         private final AtomicLong invalidations = new AtomicLong();
 
@@ -74,6 +77,19 @@ public final class VolumeCatalogs implements AutoCloseable {
     Optional<VolumeCatalog> fresh(StorageCluster cluster, Duration maxAge) {
         CachedCatalog cached = cached(cluster);
         return refresh(cluster, cached, maxAge) ? Optional.of(cached.catalog) : Optional.empty();
+    }
+
+    /** Queries the storage nodes now. It first waits up to 2 s for another thread's query, so that a busy caller cannot shut out the others. */
+    Optional<VolumeCatalog> current(StorageCluster cluster) {
+        CachedCatalog cached = cached(cluster);
+        if (!Uninterruptibles.tryLockUninterruptibly(cached.refreshing, MAX_WAIT)) {
+            return Optional.empty();
+        }
+        try {
+            return fresh(cluster, Duration.ZERO);
+        } finally {
+            cached.refreshing.unlock();
+        }
     }
 
     /** As {@link #fresh}, but returns a catalog of up to 60 s rather than none. */

@@ -1,7 +1,6 @@
 package io.moorage.operator.claim;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.fabric8.kubernetes.api.model.ObjectMetaBuilder;
 import io.moorage.crds.BucketClaim;
@@ -48,31 +47,11 @@ class TeamQueuesTest {
         assertThat(woken).containsExactly("a", "a", "b");
     }
 
-    @Test
-    void aFewFailedClaimsAreRetriedAtOnceAndTheOthersKeepFailing() {
-        RuntimeException failure = new IllegalStateException("refused");
-        for (String name : List.of("a", "b", "c")) {
-            assertThatThrownBy(() -> queues.runOrQueue(claim("shop", name), () -> {
-                        throw failure;
-                    }))
-                    .isSameAs(failure);
-        }
-
-        whileShopIsBusy(() -> {
-            whileRunning("a", "b", () -> assertThatThrownBy(() -> run("shop", "c")).isSameAs(failure));
-            assertThat(run("shop", "c")).isPresent();
-            assertThat(run("shop", "c")).isEmpty();
-        });
-    }
-
     private void whileShopIsBusy(Runnable action) {
-whileRunning("first", "second", action);
-}
 
-private void whileRunning(String first, String second, Runnable action) {
         assertThat(queues.runOrQueue(
-                        claim("shop", first),
-                        () -> queues.runOrQueue(claim("shop", second), () -> {
+                        claim("shop", "first"),
+                        () -> queues.runOrQueue(claim("shop", "second"), () -> {
                             action.run();
                             return true;
                         })))
