@@ -4,7 +4,7 @@
 #
 # The pod gets the clients from a directory of this machine, and Traefik runs here. common.sh has more settings.
 #   E2E_JAVA_IMAGE   image of Debian or Ubuntu with curl and a JDK 25; eclipse-temurin:25
-#   E2E_CLIENTS      directory in which the clients are installed and stay; target/e2e-clients
+#   E2E_CLIENT_TOOLS directory in which the clients are installed and stay; target/e2e-clients
 # Needs: helm jq openssl ip python3 traefik go npm micromamba apt-get chromium
 set -euo pipefail
 home=$(cd "$(dirname "$0")/../.." && pwd)
@@ -13,7 +13,7 @@ home=$(cd "$(dirname "$0")/../.." && pwd)
 # shellcheck source=deploy/e2e/blocks.sh
 . "$home/deploy/e2e/blocks.sh"
 
-shop=$id-shop blog=$id-blog page=how-to/claim-a-bucket.md tools=${E2E_CLIENTS:-$home/target/e2e-clients}
+shop=$id-shop blog=$id-blog page=how-to/claim-a-bucket.md tools=${E2E_CLIENT_TOOLS:-$home/target/e2e-clients}
 apps=$shop port=18445 origin=http://127.0.0.1:18446
 before_finish() { show_failed_section; }
 delete_more() { kubectl delete "namespace/$blog" "gatewayclass/$id" --wait=false; }
