@@ -297,8 +297,7 @@ public final class BucketClaimReconciler implements Reconciler<BucketClaim> {
             }
         }
         report.share = parts().admission()
-                .recentLedger(permit)
-                .map(NamespaceLedger::share)
+                .recentShare(permit, ClaimCaches.isSettled(claim))
                 .orElse(null);
     }
 

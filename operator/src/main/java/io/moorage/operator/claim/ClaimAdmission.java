@@ -1,13 +1,17 @@
 package io.moorage.operator.claim;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.moorage.crds.BucketClaim;
+import io.moorage.crds.BucketClaim.NamespaceShare;
 import io.moorage.crds.StorageUser;
 import io.moorage.crds.Volume;
 import io.moorage.operator.volume.StoredVolumes;
 import io.moorage.operator.volume.StoredVolumes.StoredVolume;
 import io.moorage.protocol.errors.Reason;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.Lock;
@@ -20,6 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class ClaimAdmission {
+    private static final Duration SHARE_LIFETIME = Duration.ofSeconds(1);
+
     /** A change that adds to what a namespace holds. */
     interface Addition<R> {
         R make(NamespaceLedger ledger) throws ClaimRefusedException;
@@ -36,6 +42,12 @@ final class ClaimAdmission {
     private final ClaimRelease release;
     private final TeamObjects teams;
 
+    /** By the UIDs of a cluster and a namespace. */
+    private final Cache<List<String>, NamespaceShare> shares = Caffeine.newBuilder()
+            .executor(Runnable::run)
+            .expireAfterWrite(SHARE_LIFETIME)
+            .build();
+
     ClaimAdmission(KubernetesClient kubernetes, ClaimCaches caches, StoredVolumes stored, ClaimRelease release) {
         this.kubernetes = kubernetes;
         this.caches = caches;
@@ -44,8 +56,18 @@ final class ClaimAdmission {
         this.teams = new TeamObjects(kubernetes, release);
     }
 
+    /** Returns the share for a claim's status. Counting reads all claims of the namespace, so routine rounds share the count of the last second. */
+    Optional<NamespaceShare> recentShare(ClaimPermit permit, boolean isRoutine) {
+        List<String> key = List.of(permit.cluster().getMetadata().getUid(), permit.namespaceUid());
+        return Optional.ofNullable(isRoutine ? shares.getIfPresent(key) : null).or(() -> {
+            Optional<NamespaceShare> counted = recentLedger(permit).map(NamespaceLedger::share);
+            counted.ifPresent(share -> shares.put(key, share));
+            return counted;
+        });
+    }
+
     /** Returns the ledger by the caches; empty if the storage nodes have not been asked yet. */
-    Optional<NamespaceLedger> recentLedger(ClaimPermit permit) {
+    private Optional<NamespaceLedger> recentLedger(ClaimPermit permit) {
         return stored.recent(permit.cluster())
                 .map(volumes -> new NamespaceLedger(
                         permit,

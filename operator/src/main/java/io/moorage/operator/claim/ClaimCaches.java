@@ -138,7 +138,7 @@ final class ClaimCaches {
     }
 
     /** Whether a claim has all that it asks for, so that it gains nothing from room that others free. */
-    private static boolean isSettled(BucketClaim claim) {
+    static boolean isSettled(BucketClaim claim) {
         BucketClaim.BucketClaimStatus status = claim.getStatus();
         return status != null
                 && Objects.equals(
