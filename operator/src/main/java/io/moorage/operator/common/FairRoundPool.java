@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +69,7 @@ public final class FairRoundPool extends ForwardingExecutorService implements Me
         String namespace;
         Runnable round;
         synchronized (this) {
-            namespace = Collections.min(waiting.keySet(), Comparator.comparingInt(running::count));
+            namespace = findLeastBusy(waiting.keySet(), running);
             Queue<Runnable> rounds = Objects.requireNonNull(waiting.remove(namespace));
             round = rounds.remove();
             if (!rounds.isEmpty()) {
@@ -83,5 +84,9 @@ public final class FairRoundPool extends ForwardingExecutorService implements Me
                 running.remove(namespace);
             }
         }
+    }
+
+    private static String findLeastBusy(Set<String> namespaces, Multiset<String> rounds) {
+        return Collections.min(namespaces, Comparator.comparingInt(rounds::count));
     }
 }
