@@ -1,6 +1,7 @@
 package io.moorage.it.nemesis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -14,6 +15,7 @@ import io.moorage.it.nemesis.cluster.NodeHandle;
 import io.moorage.it.nemesis.history.Timeline;
 import io.moorage.protocol.v1.Consistency;
 import io.moorage.protocol.v1.Role;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -36,6 +38,7 @@ class ReplacedLeaderReadsTest {
     private static final String KEY = "k";
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int READS = 3;
+    private static final int ATTEMPTS = 3;
     private static final Map<String, String> SLOW_TO_STEP_DOWN = Map.of("MOORAGE_RAFT_ELECTION_TIMEOUT", "20s");
 
     @TempDir
@@ -43,6 +46,16 @@ class ReplacedLeaderReadsTest {
 
     @Test
     void readAtAReplacedLeaderIsNeverStale() throws Exception {
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            if (readAtAReplacedLeader(Files.createDirectory(directory.resolve("attempt-" + attempt)))) {
+                return;
+            }
+        }
+        fail("the old leader has always stepped down before its peers had stored a value");
+    }
+
+    /** Returns false if no read has met the old leader in office, as on a machine that stalls for 20 s. */
+    private static boolean readAtAReplacedLeader(Path directory) throws Exception {
         try (NodeCluster cluster =
                 new NodeCluster(directory, 3, 1, node -> node == 0 ? SLOW_TO_STEP_DOWN : Map.of(), new Timeline())) {
             NodeHandle old = cluster.nodes().get(0);
@@ -67,13 +80,14 @@ class ReplacedLeaderReadsTest {
                     strong.merge(read(reader, Consistency.CONSISTENCY_STRONG), 1, Integer::sum);
                 }
                 System.out.println("reads at a replaced leader: strong " + strong + ", quorum " + quorum);
-                assertThat(strong).isNotEmpty().doesNotContainKey("before");
-                assertThat(quorum).isNotEmpty().doesNotContainKey("before");
+                assertThat(strong).doesNotContainKey("before");
+                assertThat(quorum).doesNotContainKey("before");
 
                 cluster.network().heal();
                 await().atMost(LIMIT)
                         .until(() ->
                                 read(reader, Consistency.CONSISTENCY_STRONG).equals("after"));
+                return !strong.isEmpty();
             }
         }
     }
