@@ -25,7 +25,8 @@ public final class ProcessCluster implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final YAMLMapper YAML = new YAMLMapper();
     private static final Path JAVA = Path.of(System.getProperty("java.home"), "bin", "java");
-    private static final int COMMAND_LIMIT_MINUTES = 4;
+    /** The first command of a build also makes the class archives, which takes 3 minutes beside other tests. */
+    private static final int COMMAND_LIMIT_MINUTES = 8;
 
     /** Variables for processes that end before the optimizing compiler would pay. */
     public static final Map<String, String> QUICK_COMPILER = Map.of("MOORAGE_JVM_OPTIONS", "-XX:TieredStopAtLevel=1");
