@@ -25,8 +25,10 @@ public final class ProcessCluster implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final YAMLMapper YAML = new YAMLMapper();
     private static final Path JAVA = Path.of(System.getProperty("java.home"), "bin", "java");
+    private static final int COMMAND_LIMIT_MINUTES = 4;
+
     /** The first command of a build also makes the class archives, which takes 3 minutes beside other tests. */
-    private static final int COMMAND_LIMIT_MINUTES = 8;
+    private static final int START_LIMIT_MINUTES = 8;
 
     /** Variables for processes that end before the optimizing compiler would pay. */
     public static final Map<String, String> QUICK_COMPILER = Map.of("MOORAGE_JVM_OPTIONS", "-XX:TieredStopAtLevel=1");
@@ -46,7 +48,11 @@ public final class ProcessCluster implements AutoCloseable {
     /** A command that runs; its standard input can be written to. */
     record Running(Process process, Path out, Path err) {
         Result await() throws Exception {
-            boolean ended = process.waitFor(COMMAND_LIMIT_MINUTES, TimeUnit.MINUTES);
+            return await(COMMAND_LIMIT_MINUTES);
+        }
+
+        private Result await(int limitMinutes) throws Exception {
+            boolean ended = process.waitFor(limitMinutes, TimeUnit.MINUTES);
             if (!ended) {
                 process.destroy();
                 process.waitFor(30, TimeUnit.SECONDS);
@@ -76,7 +82,7 @@ public final class ProcessCluster implements AutoCloseable {
         List<String> up = new ArrayList<>(List.of("up", "--port-base", "" + portBase, "--json"));
         up.addAll(List.of(options));
         try {
-            this.apiUrl = run(up.toArray(String[]::new))
+            this.apiUrl = runWithin(START_LIMIT_MINUTES, up.toArray(String[]::new))
                     .succeeded()
                     .json()
                     .path("api")
@@ -135,9 +141,13 @@ public final class ProcessCluster implements AutoCloseable {
 
     /** Runs a command without input. */
     public Result run(String... arguments) throws Exception {
+        return runWithin(COMMAND_LIMIT_MINUTES, arguments);
+    }
+
+    private Result runWithin(int limitMinutes, String... arguments) throws Exception {
         Running running = start(arguments);
         running.process().getOutputStream().close();
-        return running.await();
+        return running.await(limitMinutes);
     }
 
     /** Returns the process of a node by its pid file. */

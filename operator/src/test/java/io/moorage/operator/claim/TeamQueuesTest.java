@@ -48,7 +48,6 @@ class TeamQueuesTest {
     }
 
     private void whileShopIsBusy(Runnable action) {
-
         assertThat(queues.runOrQueue(
                         claim("shop", "first"),
                         () -> queues.runOrQueue(claim("shop", "second"), () -> {
