@@ -93,6 +93,7 @@ public final class NoncurrentVersions {
                         : get(reader, volume, key, selector.getVersion());
             case NULL_VERSION ->
                 current != null && !current.getVersioned() ? current : nullVersion(reader, volume, key);
+            case ID -> null;
             case WHICH_NOT_SET -> current;
         };
     }

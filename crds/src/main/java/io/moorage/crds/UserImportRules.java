@@ -1,0 +1,42 @@
+package io.moorage.crds;
+
+import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.StorageUser.StorageUserSpec;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * Turns the access keys of a MinIO into StorageUsers with the same rights. The API server provides this service, because it decides
+ * policies. The operator finds it with {@link java.util.ServiceLoader}. It is a pure function.
+ */
+@NullMarked
+public interface UserImportRules {
+    /** @param spec lacks importKeyFrom */
+    record ImportedUser(String accessKeyId, String secretAccessKey, StorageUserSpec spec) {
+        @Override
+        public String toString() {
+            return accessKeyId;
+        }
+    }
+
+    /**
+     * @param users in the order of their ids. They lack what the obstacles name
+     * @param notes sentences about what behaves differently afterwards, and needs no decision
+     */
+    record ImportedUsers(List<ImportedUser> users, List<ImportObstacle> obstacles, List<String> notes) {}
+
+    /**
+     * @param cluster for the users' clusterRef
+     * @param renamed the new names of buckets, by their names in MinIO
+     * @param foreignVolumes volumes of the cluster that do not come from this MinIO. No key gets a right to them
+     */
+    record UserDestination(Reference cluster, Map<String, String> renamed, List<String> foreignVolumes) {}
+
+    /**
+     * @param archive the ZIP file of MinIO's export-iam
+     * @throws IOException if it is no such file
+     */
+    ImportedUsers translate(byte[] archive, UserDestination destination) throws IOException;
+}
