@@ -28,5 +28,6 @@ data:
   resource.customizations.health.moorage.io_Backup: *health
   resource.customizations.health.moorage.io_ScheduledBackup: *health
   resource.customizations.health.moorage.io_Restore: *health
+  resource.customizations.health.moorage.io_Import: *health
   resource.customizations.health.moorage.io_StorageUser: *health
   resource.customizations.health.moorage.io_BucketClaim: *health

@@ -116,6 +116,7 @@ imagePullSecrets:
 {{- define "moorage.definitions" -}}
 - backups.moorage.io
 - bucketclaims.moorage.io
+- imports.moorage.io
 - restores.moorage.io
 - scheduledbackups.moorage.io
 - snapshots.moorage.io

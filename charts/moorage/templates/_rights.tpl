@@ -4,14 +4,14 @@ In Kubernetes, a subject can grant only the permissions that it holds.
 */}}
 {{- define "moorage.rights" -}}
 - apiGroups: [moorage.io]
-  resources: [storageclusters, volumes, snapshots, backups, scheduledbackups, restores, storageusers]
+  resources: [storageclusters, volumes, snapshots, backups, scheduledbackups, restores, imports, storageusers]
   verbs: [get, list, watch, update, patch]
 # Snapshots and Backups by schedule. API servers create and delete Volumes, and with spec.api.manageUsers StorageUsers.
 - apiGroups: [moorage.io]
   resources: [volumes, snapshots, backups, storageusers]
   verbs: [create, delete]
 - apiGroups: [moorage.io]
-  resources: [storageclusters/status, volumes/status, snapshots/status, backups/status, scheduledbackups/status, restores/status, storageusers/status]
+  resources: [storageclusters/status, volumes/status, snapshots/status, backups/status, scheduledbackups/status, restores/status, imports/status, storageusers/status]
   verbs: [get, update, patch]
 # Objects that these own delay their deletion if the owner is deleted in the foreground.
 - apiGroups: [moorage.io]
@@ -56,7 +56,7 @@ In Kubernetes, a subject can grant only the permissions that it holds.
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get, list, watch, patch, delete]
-# Certificates, access keys of StorageUsers, and Secrets that StorageClusters, Volumes, Backups and Restores name.
+# Certificates, access keys of StorageUsers, and Secrets that StorageClusters, Volumes, Backups, Restores and Imports name.
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, list, watch, create, patch, delete]

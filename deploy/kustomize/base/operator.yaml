@@ -61,14 +61,14 @@ rules:
     resources: [gateways]
     verbs: [get]
   - apiGroups: [moorage.io]
-    resources: [storageclusters, volumes, snapshots, backups, scheduledbackups, restores, storageusers]
+    resources: [storageclusters, volumes, snapshots, backups, scheduledbackups, restores, imports, storageusers]
     verbs: [get, list, watch, update, patch]
   # Snapshots and Backups by schedule. API servers create and delete Volumes, and with spec.api.manageUsers StorageUsers.
   - apiGroups: [moorage.io]
     resources: [volumes, snapshots, backups, storageusers]
     verbs: [create, delete]
   - apiGroups: [moorage.io]
-    resources: [storageclusters/status, volumes/status, snapshots/status, backups/status, scheduledbackups/status, restores/status, storageusers/status]
+    resources: [storageclusters/status, volumes/status, snapshots/status, backups/status, scheduledbackups/status, restores/status, imports/status, storageusers/status]
     verbs: [get, update, patch]
   # Objects that these own delay their deletion if the owner is deleted in the foreground.
   - apiGroups: [moorage.io]
@@ -113,7 +113,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [get, list, watch, patch, delete]
-  # Certificates, access keys of StorageUsers, and Secrets that StorageClusters, Volumes, Backups and Restores name.
+  # Certificates, access keys of StorageUsers, and Secrets that StorageClusters, Volumes, Backups, Restores and Imports name.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, list, watch, create, patch, delete]

@@ -54,6 +54,7 @@ rules:
   - backups
   - scheduledbackups
   - restores
+  - imports
   - snapshots
   verbs:
   - list

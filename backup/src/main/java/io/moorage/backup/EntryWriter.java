@@ -71,7 +71,7 @@ final class EntryWriter {
         this.repository = repository;
         this.store = store;
         this.listener = listener;
-        this.longFiles = new LongFileWriter(repository, store);
+        this.longFiles = new LongFileWriter(store, OPTIONS);
     }
 
     LongFileWriter longFiles() {
@@ -172,7 +172,7 @@ final class EntryWriter {
     private Void put(Write write, Pace pace) throws IOException {
         AtomicLong leftBytes = new AtomicLong(write.node.size());
         try {
-            listener.uploaded(write, longFiles.write(options(write), write.node, pace, bytes -> {
+            listener.uploaded(write, longFiles.write(options(write), LongFileWriter.saved(repository, write.node), pace, bytes -> {
                 leftBytes.addAndGet(-bytes);
                 doneBytes.addAndGet(bytes);
             }));

@@ -1,6 +1,7 @@
 package io.moorage.backup;
 
-import static io.moorage.backup.EntryWriter.OPTIONS;
+import io.moorage.client.CallOptions;
+import java.io.OutputStream;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
@@ -36,7 +37,7 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Restores files that are too long for a batch, so that a later attempt continues within a file. Thread-safe.
+ * Restores or imports files that are too long for a batch, so that a later attempt continues within a file. Thread-safe.
  *
  * <p>A file that takes long is stored as <i>parts</i>, which are hidden entries of the volume. One command then joins the parts, so the
  * file still appears atomically. Each key has its own directory below {@link StoreLimits#RESTORED_PARTS}. The name of a part has a hash of
@@ -45,7 +46,45 @@ import org.jspecify.annotations.NullMarked;
  * <p>Parts count for the quota while the file that they replace still exists. Without room for both, the file is written by a single put.
  */
 @NullMarked
-final class LongFileWriter {
+public final class LongFileWriter {
+    /** The bytes of a file. */
+    public interface LongContent {
+        long size();
+
+        /** Returns texts that differ for other bytes. */
+        List<String> identity();
+
+        /**
+         * Returns the bytes from an offset on. The stream throws {@link RepositoryException} if the content is damaged.
+         *
+         * @param stored supplies the bytes before the offset, which an earlier attempt has stored
+         */
+        InputStream open(long offset, StoredBytes stored) throws IOException;
+    }
+
+    /** The beginning of a file that is stored already. */
+    @FunctionalInterface
+    public interface StoredBytes {
+        void transferTo(OutputStream out) throws IOException;
+    }
+
+    private record SavedContent(Repository repository, TreeNode node) implements LongContent {
+        @Override
+        public long size() {
+            return node.size();
+        }
+
+        @Override
+        public List<String> identity() {
+            return node.content();
+        }
+
+        @Override
+        public InputStream open(long offset, StoredBytes stored) throws IOException {
+            return EntryWriter.content(repository, node, offset);
+        }
+    }
+
     private static final int PAGE = 1000;
     private static final int HASH_DIGITS = 32;
 
@@ -64,16 +103,20 @@ final class LongFileWriter {
             ErrorCode.ERROR_CODE_QUOTA_EXCEEDED,
             ErrorCode.ERROR_CODE_DISK_FULL);
 
-    private final Repository repository;
     private final VolumeStore store;
+    private final CallOptions call;
     private final PartLengths lengths = new PartLengths();
 
     /** The bytes of the parts that the running files have yet to store. */
     private final AtomicLong reservedBytes = new AtomicLong();
 
-    LongFileWriter(Repository repository, VolumeStore store) {
-        this.repository = repository;
+    public LongFileWriter(VolumeStore store, CallOptions call) {
         this.store = store;
+        this.call = call;
+    }
+
+    static LongContent saved(Repository repository, TreeNode node) {
+        return new SavedContent(repository, node);
     }
 
     /**
@@ -82,14 +125,16 @@ final class LongFileWriter {
      * @param onDone takes the number of bytes that were sent, or that an earlier attempt has stored
      * @throws RepositoryException if the content is missing or damaged
      */
-    Entry write(PutOptions file, TreeNode node, Pace pace, LongConsumer onDone) throws IOException {
-        if (node.size() > PartLengths.MIN_BYTES && node.size() <= StoreLimits.MAX_COMPOSED_BYTES) {
-            Optional<Entry> joined = new Upload(file, node, pace, onDone).run();
+    public Entry write(PutOptions file, LongContent source, Pace pace, LongConsumer onDone) throws IOException {
+        if (source.size() > PartLengths.MIN_BYTES && source.size() <= StoreLimits.MAX_COMPOSED_BYTES) {
+            Optional<Entry> joined = new Upload(file, source, pace, onDone).run();
             if (joined.isPresent()) {
                 return joined.get();
             }
         }
-        return put(store, file, EntryWriter.content(repository, node), node.size(), pace, onDone);
+        try (InputStream content = source.open(0, out -> {})) {
+ return put(store, file, content, source.size(), pace, onDone);
+ }
     }
 
     private Entry put(
@@ -98,7 +143,7 @@ final class LongFileWriter {
         pace.awaitRoom(size);
         long startNanos = System.nanoTime();
         PacedBody body = new PacedBody(content, size, pace, onDone, System::nanoTime);
-        Entry entry = target.put(options, body, size, OPTIONS).getEntry();
+        Entry entry = target.put(options, body, size, call).getEntry();
         body.settle();
         if (size >= PartLengths.MIN_BYTES) {
             lengths.measured(size, System.nanoTime() - startNanos);
@@ -112,17 +157,17 @@ final class LongFileWriter {
     }
 
     /** Deletes the parts of all keys. */
-    void discardAll() {
+    public void discardAll() {
         discard(StoreLimits.RESTORED_PARTS);
     }
 
     private boolean hasEntries(String directory) {
-        return store.hidden().list(directory, "", "", 1, OPTIONS).getEntriesCount() > 0;
+        return store.hidden().list(directory, "", "", 1, call).getEntriesCount() > 0;
     }
 
     private void discard(String directory) {
         if (hasEntries(directory)) {
-            store.hidden().deleteWholeTree(directory, PAGE, OPTIONS);
+            store.hidden().deleteWholeTree(directory, PAGE, call);
         }
     }
 
@@ -133,7 +178,7 @@ final class LongFileWriter {
     /** One attempt to write a file in parts. Not thread-safe. */
     private final class Upload {
         private final PutOptions file;
-        private final TreeNode node;
+        private final LongContent source;
         private final Pace pace;
         private final LongConsumer onDone;
         private final Volume volume = store.replication().read();
@@ -148,9 +193,9 @@ final class LongFileWriter {
         /** The size of the parts that were deleted after the usage of the volume was read. */
         private long deletedBytes;
 
-        Upload(PutOptions file, TreeNode node, Pace pace, LongConsumer onDone) {
+        Upload(PutOptions file, LongContent source, Pace pace, LongConsumer onDone) {
             this.file = file;
-            this.node = node;
+            this.source = source;
             this.pace = pace;
             this.onDone = onDone;
             this.directory = directoryOf(file.key());
@@ -160,17 +205,17 @@ final class LongFileWriter {
                     .putUnencodedChars(file.keyName())
                     .putBoolean(volume.getSpec().hasDefaultEncryption())
                     .putUnencodedChars(volume.getSpec().getDefaultEncryption().getKeyName());
-            node.content().forEach(hasher::putUnencodedChars);
+            source.identity().forEach(hasher::putUnencodedChars);
             this.contentHash = hasher.hash().toString().substring(0, HASH_DIGITS);
         }
 
         /** Returns the entry of the file; empty if it must be written by a single put. */
         Optional<Entry> run() throws IOException {
             findParts();
-            if (parts.isEmpty() && node.size() <= lengths.next(node.size(), pace.longestWrite())) {
+            if (parts.isEmpty() && source.size() <= lengths.next(source.size(), pace.longestWrite())) {
                 return Optional.empty();
             }
-            long reserved = reservedBytes.addAndGet(node.size() - offset);
+            long reserved = reservedBytes.addAndGet(source.size() - offset);
             try {
                 if (reserved > freeBytes()) {
                     discard(directory);
@@ -188,7 +233,7 @@ final class LongFileWriter {
                 }
                 throw e;
             } finally {
-                reservedBytes.addAndGet(offset - node.size());
+                reservedBytes.addAndGet(offset - source.size());
             }
         }
 
@@ -202,12 +247,12 @@ final class LongFileWriter {
         private void findParts() {
             ListResponse page = ListResponse.getDefaultInstance();
             do {
-                page = store.hidden().list(directory, "", page.getNextStartAfter(), PAGE, OPTIONS);
+                page = store.hidden().list(directory, "", page.getNextStartAfter(), PAGE, call);
                 for (Entry part : page.getEntriesList()) {
                     if (part.getKey().equals(nextKey())) {
                         add(part);
                     } else {
-                        store.hidden().delete(part.getKey(), Precondition.getDefaultInstance(), OPTIONS);
+                        store.hidden().delete(part.getKey(), Precondition.getDefaultInstance(), call);
                         deletedBytes += part.getSize();
                     }
                 }
@@ -224,22 +269,40 @@ final class LongFileWriter {
         }
 
         private void putParts() throws IOException {
-            InputStream content = EntryWriter.content(repository, node, offset);
-            while (offset < node.size()) {
-                long length = Math.min(lengths.next(node.size(), pace.longestWrite()), node.size() - offset);
+            try (InputStream content = source.open(offset, this::transferParts)) {
+ while (offset < source.size()) {
+                long length = Math.min(lengths.next(source.size(), pace.longestWrite()), source.size() - offset);
                 add(put(store.hidden(), nextOptions(length), ByteStreams.limit(content, length), length, pace, onDone));
                 reservedBytes.addAndGet(-length);
             }
             if (content.read() >= 0) {
-                throw new RepositoryException("the blobs of '" + node.name() + "' do not have its size");
+                throw new RepositoryException("the blobs of '" + file.key() + "' do not have its size");
             }
+        }
+        }
+
+        private void transferParts(OutputStream out) throws IOException {
+            for (Entry part : parts) {
+                try (EntryReader reader = open(part)) {
+                    reader.markAsScan();
+                    reader.transferTo(0, part.getSize(), out);
+                }
+            }
+        }
+
+        private EntryReader open(Entry part) {
+            return store.hidden()
+                    .open(part.getKey(), call)
+                    .orElseThrow(() -> new MoorageException(
+                            ErrorCode.ERROR_CODE_NOT_FOUND,
+                            "the restored parts of '" + file.key() + "' were deleted meanwhile; restore it again"));
         }
 
         private PutOptions nextOptions(long length) {
             boolean isSparse = file.posix().getMode() != 0;
             long extents = isSparse ? countExtents() : 0;
             boolean hasHoles = isSparse
-                    && PartLengths.hasRoomForHoles(node.size(), extents, length, node.size() - offset - length);
+                    && PartLengths.hasRoomForHoles(source.size(), extents, length, source.size() - offset - length);
             return new PutOptions(
                     nextKey(),
                     file.contentType(),
@@ -261,11 +324,7 @@ final class LongFileWriter {
             if (parts.isEmpty()) {
                 return 0;
             }
-            try (EntryReader last = store.hidden()
-                    .open(parts.get(parts.size() - 1).getKey(), OPTIONS)
-                    .orElseThrow(() -> new MoorageException(
-                            ErrorCode.ERROR_CODE_NOT_FOUND,
-                            "the restored parts of '" + file.key() + "' were deleted meanwhile; restore it again"))) {
+            try (EntryReader last = open(parts.getLast())) {
                 return Long.parseLong(last.entry().getMetadata(0).getValue())
                         + last.entry().getExtentsCount();
             }
@@ -288,10 +347,10 @@ final class LongFileWriter {
                                     file.metadata(),
                                     file.attributes().get(),
                                     file.digests().get(),
-                                    EntryWriter.remaining(file.lock()),
+                                    file.lock(),
                                     file.precondition(),
                                     file.posix()),
-                            OPTIONS)
+                            call)
                     .getEntry();
         }
     }

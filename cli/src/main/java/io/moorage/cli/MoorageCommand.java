@@ -1,5 +1,6 @@
 package io.moorage.cli;
 
+import io.moorage.cli.commands.ImportCommand;
 import io.moorage.cli.commands.BackupCommands;
 import io.moorage.cli.commands.BrowseCommands;
 import io.moorage.cli.commands.BusiestCommand;
@@ -107,6 +108,7 @@ public final class MoorageCommand extends CliCommand {
             SnapshotCommands.class,
             BackupCommands.class,
             RestoreCommand.class,
+ImportCommand.class,
             UserCommands.class,
             UserCommands.Whoami.class,
             UserCommands.Can.class,

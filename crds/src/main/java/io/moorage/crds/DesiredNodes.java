@@ -1,5 +1,7 @@
 package io.moorage.crds;
 
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -20,6 +22,13 @@ public final class DesiredNodes {
     private static final Pattern CHOICE = Pattern.compile("nodes=([1-9][0-9]?|100),spec\\.nodes=([0-9]{1,3})");
 
     private DesiredNodes() {}
+
+    /** Returns the replicas of a new bucket: 3, or 1 on fewer than 3 nodes. If no group has that many, as many as the largest groups have. */
+    public static int defaultReplicas(StorageCluster cluster) {
+        int usual = of(cluster) >= 3 ? 3 : 1;
+        List<Integer> offered = cluster.getSpec().groups().stream().map(pool -> pool.replicas()).toList();
+        return offered.isEmpty() || offered.contains(usual) ? usual : Collections.max(offered);
+    }
 
     public static int of(StorageCluster cluster) {
         return of(cluster.getSpec().nodes(), annotation(cluster));

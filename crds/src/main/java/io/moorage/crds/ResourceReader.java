@@ -100,7 +100,7 @@ final class ResourceReader {
 
     private @Nullable String reference(ObjectNode spec) {
         return switch (resource.getKind()) {
-            case "Volume", "StorageUser", "BucketClaim" -> "clusterRef";
+            case "Volume", "StorageUser", "Import", "BucketClaim" -> "clusterRef";
             case "Restore" -> "volumeRef";
             case "Snapshot" -> spec.hasNonNull("clusterRef") ? "clusterRef" : "volumeRef";
             default -> null;

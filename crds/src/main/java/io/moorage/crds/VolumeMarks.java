@@ -46,6 +46,12 @@ public final class VolumeMarks {
     /** Value of {@link #INHERIT_SETTINGS}: the Volume inherits how the data is stored and kept, but no rule besides Object Lock and each Deny. */
     public static final String STORAGE_ONLY = "storage";
 
+    /** Annotation: the name of the Import that fills the Volume. While it is there, nothing else can write to the volume. */
+    public static final String IMPORT = "moorage.io/import";
+
+    /** Annotation that the operator writes: ENDPOINT/BUCKET from which an Import fills the Volume, or has filled it. */
+    public static final String IMPORTED_FROM = "moorage.io/imported-from";
+
     /** Label of the resources of a claim: the name of the CSI driver that manages them. */
     public static final String CSI_DRIVER = "moorage.io/csi-driver";
 

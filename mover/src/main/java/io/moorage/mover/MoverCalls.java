@@ -205,14 +205,13 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
         return CancelJobResponse.getDefaultInstance();
     }
 
-    /** Leaves out the keys of restores, which only the answer to WantJob needs. */
+    /** Leaves out the results of restores and imports, which only the answer to WantJob needs. */
     private JobList.Builder list(Predicate<JobStatus> isShown) {
         return JobList.newBuilder()
                 .setBytesPerSecond(budget.bytesPerSecond())
                 .addAllJobs(runner.list().stream()
                         .filter(isShown)
-                        .map(job -> job.hasRestore()
-                                ? job.toBuilder().clearRestore().build()
+                        .map(job -> job.hasRestore() || job.hasImporting() ? job.toBuilder().clearResult().build()
                                 : job)
                         .toList());
     }

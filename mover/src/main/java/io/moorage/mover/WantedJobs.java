@@ -1,5 +1,6 @@
 package io.moorage.mover;
 
+import io.moorage.mover.importing.ImportJob;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.backup.BackupJob;
 import io.moorage.mover.backup.MaintenanceJob;
@@ -52,7 +53,8 @@ final class WantedJobs {
     /** Backups, restores and maintenance take a changed spec at their next attempt, so that new credentials do not interrupt them. */
     private static boolean mustRestart(JobSpec former, JobSpec next) {
         return !former.getOwner().equals(next.getOwner())
-                || ((next.hasReplication() || next.hasErasure()) && !former.equals(next));
+                || !former.getImporting().getRevision().equals(next.getImporting().getRevision())
+|| ((next.hasReplication() || next.hasErasure()) && !former.equals(next));
     }
 
     private List<Job> create(JobSpec spec, Supplier<JobSpec> latest) {
@@ -60,7 +62,8 @@ final class WantedJobs {
             case BACKUP -> List.of(new BackupJob(cluster, latest));
             case RESTORE -> List.of(new RestoreJob(cluster, latest));
             case MAINTENANCE -> List.of(new MaintenanceJob(cluster, latest));
-            case ERASURE -> List.of(new ColdPurgeJob(cluster, spec));
+            case IMPORTING -> List.of(new ImportJob(cluster, latest));
+case ERASURE -> List.of(new ColdPurgeJob(cluster, spec));
             case REPLICATION -> new ReplicationJob(cluster, spec).withCompanions();
             case WORK_NOT_SET ->
                 throw new IllegalArgumentException("this mover does not know the work of job " + spec.getId()

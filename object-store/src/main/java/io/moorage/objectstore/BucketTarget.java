@@ -105,7 +105,7 @@ final class BucketTarget implements Target {
         return location.endpoint().isEmpty() ? WorkloadIdentity.awsRegion() : "us-east-1";
     }
 
-    private static AwsCredentialsProvider credentials(TargetLocation location) throws RepositoryException {
+    static AwsCredentialsProvider credentials(TargetLocation location) throws RepositoryException {
         if (location.find(Credential.ACCESS_KEY_ID).isEmpty()
                 && location.find(Credential.SECRET_ACCESS_KEY).isEmpty()) {
             return location.requireIdentity(Credential.ACCESS_KEY_ID, WorkloadIdentity::aws);

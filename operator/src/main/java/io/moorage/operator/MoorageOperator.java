@@ -1,5 +1,6 @@
 package io.moorage.operator;
 
+import io.moorage.operator.importing.ImportReconciler;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.extended.leaderelection.LeaderCallbacks;
@@ -183,7 +184,8 @@ public final class MoorageOperator implements AutoCloseable {
                 new RestoreReconciler(
                         kubernetes, clients, movers, new CopySources(kubernetes, catalogs), events, clock),
                 config);
-        register(new ScheduledBackupReconciler(kubernetes, movers, registry, events, clock), config);
+        register(new ImportReconciler(kubernetes, clients, movers, new StoredVolumes(catalogs), events, clock), config);
+register(new ScheduledBackupReconciler(kubernetes, movers, registry, events, clock), config);
         if (config.bucketClaims()) {
             registerClaims(kubernetes, config);
         }

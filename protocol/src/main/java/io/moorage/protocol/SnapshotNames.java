@@ -11,6 +11,9 @@ public final class SnapshotNames {
 
     private static final Pattern NAME = Pattern.compile("[a-z0-9]([-a-z0-9.]{0,61}[a-z0-9])?");
 
+    /** The directory in which REST and S3 show the snapshots of a volume. */
+    public static final String DIRECTORY = ".snapshot/";
+
     private SnapshotNames() {}
 
     /** Whether a new snapshot may have this name. It may look like a date: see {@link PointInTime#isTimeOrName}. */

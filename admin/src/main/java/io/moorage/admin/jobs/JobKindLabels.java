@@ -15,6 +15,7 @@ public final class JobKindLabels {
             "healing",
             "release",
             "backup",
+"import",
             "migration",
             "rewrite",
             "compaction",

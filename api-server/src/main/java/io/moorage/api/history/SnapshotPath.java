@@ -1,5 +1,6 @@
 package io.moorage.api.history;
 
+import io.moorage.protocol.SnapshotNames;
 import com.google.protobuf.ByteString;
 import io.moorage.api.security.Authorizer;
 import io.moorage.client.CallOptions;
@@ -26,7 +27,7 @@ import java.util.stream.Stream;
  * @param call reads the state of the snapshot
  */
 public record SnapshotPath(String root, String key, CallOptions call) {
-    private static final String DIRECTORY = ".snapshot/";
+    private static final String DIRECTORY = SnapshotNames.DIRECTORY;
 
     /** Lists a page of a volume, as {@link io.moorage.client.volume.FileOperations#list} does. */
     @FunctionalInterface

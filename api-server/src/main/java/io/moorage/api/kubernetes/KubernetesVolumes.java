@@ -401,18 +401,8 @@ final class KubernetesVolumes implements VolumeSettings {
         return volume;
     }
 
-    /** 3, or 1 on fewer than 3 nodes. If no group of the cluster has that many replicas, as many as the largest groups have. */
     private int defaultReplicas() {
-        Optional<StorageCluster> cluster = watch.cluster();
-        int nodes = cluster.map(DesiredNodes::of).orElse(3);
-        int usual = nodes >= 3 ? 3 : 1;
-        List<Integer> offered = cluster.stream()
-                .flatMap(c -> c.getSpec().groups().stream())
-                .map(pool -> pool.replicas())
-                .toList();
-        return offered.isEmpty() || offered.contains(usual)
-                ? usual
-                : offered.stream().max(Comparator.naturalOrder()).orElse(usual);
+        return watch.cluster().map(DesiredNodes::defaultReplicas).orElse(3);
     }
 
     VolumeChange update(String name, VolumeUpdate update, Duration wait, Optional<Consumer<ManagedVolume>> check) {

@@ -1,5 +1,6 @@
 package io.moorage.api.kubernetes;
 
+import io.moorage.crds.Import;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.crds.Backup;
@@ -39,7 +40,8 @@ final class ListedSymptoms {
                 listing(
                         Restore.class,
                         restore -> mayBeOwnVolume(restore.getSpec().volumeRef())),
-                listing(
+                listing(Import.class, task -> mayBeOwnCluster(task.getSpec().clusterRef())),
+listing(
                         Snapshot.class,
                         snapshot -> mayBeOwnVolume(snapshot.getSpec().volumeRef())
                                 && mayBeOwnCluster(snapshot.getSpec().clusterRef())),

@@ -1,5 +1,6 @@
 package io.moorage.api.kubernetes;
 
+import io.moorage.crds.Import;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
@@ -106,7 +107,9 @@ public final class ResourceSymptoms {
             readTask(backup.conditions(), backup.completionTime());
         } else if (status instanceof Restore.RestoreStatus restore) {
             readTask(restore.conditions(), restore.completionTime());
-        } else if (status instanceof Snapshot.SnapshotStatus snapshot) {
+        } else if (status instanceof Import.ImportStatus task) {
+ readTask(task.conditions(), task.completionTime());
+} else if (status instanceof Snapshot.SnapshotStatus snapshot) {
             readConditions(snapshot.conditions());
         } else if (status instanceof StorageUser.StorageUserStatus user) {
             readConditions(user.conditions());

@@ -217,10 +217,10 @@ public final class LocalClusterClient {
             throws IOException {
         for (long polls = 1; ; polls++) {
             JsonNode present = get(path(resource));
-            if (isTrue(present, "Ready")
-                    || present.at("/status/conditions").findValuesAsText("reason").stream()
+            boolean isCurrent = present.at("/status/observedGeneration").asLong() >= present.at("/metadata/generation").asLong();
+            if (isCurrent && (isTrue(present, "Ready") || present.at("/status/conditions").findValuesAsText("reason").stream()
                             .map(Reason::of)
-                            .anyMatch(failures::contains)) {
+                            .anyMatch(failures::contains))) {
                 return present;
             }
             meanwhile.accept(present);

@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
 public abstract class CliCommand implements Callable<Integer> {
     /** Commands that would change the local cluster although --api names another one. */
     private static final String LOCAL_ONLY =
-            "moorage (up|down|node stop|node start|backup create|backup confirm-password|restore)";
+            "moorage (up|down|node stop|node start|backup create|backup confirm-password|restore|import)";
 
     /** Commands whose work the cluster carries out, so that Ctrl-C does not end it. */
     private static final String CHANGES_BY_REQUEST =

@@ -154,7 +154,11 @@ public final class ClusterKeys {
         return "whose name ends with " + (name.equals(DEFAULT_NAME) ? "-s3-default-key" : "-s3-encryption");
     }
 
-    /** Name of the key that encrypts; empty: there is no key. */
+    public List<String> names() {
+ return List.copyOf(byId.keySet());
+}
+
+/** Name of the key that encrypts; empty: there is no key. */
     public Optional<String> current() {
         return current;
     }

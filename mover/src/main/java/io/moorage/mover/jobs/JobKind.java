@@ -25,6 +25,7 @@ public enum JobKind {
     HEALING(     "healing",     1,  1, Turn.ONE_STEP),
     RELEASE(     "release",     1,  4, Turn.ONE_STEP),
     BACKUP(      "backup",      2,  4, Turn.WHOLE_ATTEMPT),
+    IMPORT(      "import",      2,  4, Turn.WHOLE_ATTEMPT),
     /** Has a lane for each group, because clones of one source must get their own copies one after the other. */
     MIGRATION(   "migration",   1,  4, Turn.ONE_STEP),
     REWRITE(     "rewrite",     1,  4, Turn.ONE_STEP),

@@ -1,5 +1,6 @@
 package io.moorage.mover.lifecycle;
 
+import io.moorage.protocol.v1.Volume;
 import io.moorage.admin.lifecycle.LifecycleEvaluation;
 import io.moorage.admin.lifecycle.LifecycleEvaluation.Version;
 import io.moorage.admin.lifecycle.ObjectRecords;
@@ -88,7 +89,11 @@ final class LifecycleScan {
     /** Applies the rules to the next page, and returns whether another follows. Call {@link #rewindKey} after a failure. */
     boolean advance(LifecycleEvaluation rules, Instant now) {
         deletions.flushIfDue(now);
-        isStandby = store.replication().read().getReplication().getRole() == SiteRole.SITE_ROLE_STANDBY;
+        Volume volume = store.replication().read();
+        if (volume.getSpec().getImportFence() != 0) {
+            return false;
+        }
+        isStandby = volume.getReplication().getRole() == SiteRole.SITE_ROLE_STANDBY;
         if (isStandby) {
             return listsVersions && expireVersions(rules, now);
         }

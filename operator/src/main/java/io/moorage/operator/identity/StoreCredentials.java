@@ -1,5 +1,6 @@
 package io.moorage.operator.identity;
 
+import io.moorage.crds.Import.ImportSource;
 import com.google.common.base.Strings;
 import com.google.protobuf.ByteString;
 import io.fabric8.kubernetes.api.model.Secret;
@@ -75,6 +76,11 @@ public final class StoreCredentials {
                         site.region(),
                         site.credentialsSecretRef(),
                         site.addressingStyle()));
+    }
+
+    /** Returns the source of an import, which always has a key of its own. */
+    public StoreLocation source(StorageCluster cluster, ImportSource source) throws IOException {
+        return location(cluster, "", source.endpoint(), null, source.credentialsSecretRef(), null);
     }
 
     public StoreLocation coldStore(StorageCluster cluster, ColdStore store) throws IOException {

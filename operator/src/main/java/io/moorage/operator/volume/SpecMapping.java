@@ -1,5 +1,6 @@
 package io.moorage.operator.volume;
 
+import io.moorage.operator.common.ImportFences;
 import com.google.protobuf.ByteString;
 import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.PromisedSpace;
@@ -101,6 +102,7 @@ final class SpecMapping {
         spec.setErasureCode(VolumeCoding.code(volume, cluster, current.getErasureCode()));
         setForm(spec, volume);
         VolumeRules.set(spec, volume.getSpec());
+        spec.setImportFence(ImportFences.of(volume));
         ChangeFeed changes = volume.getSpec().changes();
         io.moorage.protocol.v1.VolumeSpec marked = StoredLabels.set(
                 (changes == null ? spec.clearChanges() : spec.setChanges(retention(changes))).build(),

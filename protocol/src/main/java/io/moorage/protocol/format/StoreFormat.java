@@ -119,6 +119,9 @@ public final class StoreFormat {
     /** A reader cannot pin an earlier state that only other readers keep. */
     public static final int UNCHAINED_READERS = 20;
 
+    /** Only an import can write to a volume that it fills. */
+    public static final int IMPORTS = 20;
+
     /** The format of the last release. A group serves clients only when it has at least this format. */
     public static final int LAST_RELEASED = 19;
 

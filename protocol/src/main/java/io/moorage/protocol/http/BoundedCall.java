@@ -1,5 +1,10 @@
 package io.moorage.protocol.http;
 
+import io.moorage.protocol.http.BoundedClient.OpenReply;
+import com.google.common.io.ByteStreams;
+import java.util.List;
+import java.io.FilterInputStream;
+import org.jspecify.annotations.Nullable;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.errors.Reasons;
 import io.moorage.protocol.http.BoundedClient.PeerLimitException;
@@ -63,6 +68,8 @@ public final class BoundedCall {
     private final HttpUriRequestBase message;
     private volatile long deadlineNanos;
     private volatile boolean isOverdue;
+    private @Nullable ScheduledFuture<?> watch;
+    private @Nullable ClassicHttpResponse response;
 
     private interface BodyReader {
         byte[] read(int status, HttpEntity entity) throws IOException;
@@ -129,40 +136,97 @@ public final class BoundedCall {
         message.cancel();
     }
 
+    /**
+     * Returns a response whose body the caller reads as a stream, without the limit of its length. The caller must close the body. The body
+     * of a response that is not successful ends after 64 KiB.
+     */
+    public OpenReply open() throws IOException {
+        try {
+            ClassicHttpResponse head = begin();
+            HttpEntity entity = head.getEntity();
+            InputStream content = entity == null ? InputStream.nullInputStream() : entity.getContent();
+            return new OpenReply(
+                    head.getCode(),
+                    headers(head),
+                    new OpenBody(head.getCode() >= 300 ? ByteStreams.limit(content, MAX_ERROR_BYTES) : content));
+        } catch (IOException | IllegalStateException e) {
+            end();
+            throw explain(e);
+        }
+    }
+
+    /** Reading it to its end gives the connection back to the pool. */
+    private final class OpenBody extends FilterInputStream {
+        OpenBody(InputStream content) {
+            super(content);
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        }
+
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            try {
+                int count = in.read(bytes, offset, length);
+                earnTime(Math.max(0, count));
+                return count;
+            } catch (IOException | IllegalStateException e) {
+                throw explain(e);
+            }
+        }
+
+        @Override
+        public void close() {
+            end();
+        }
+    }
+
     private Reply exchange(BodyReader reader) throws IOException {
+        try {
+            ClassicHttpResponse head = begin();
+            HttpEntity entity = head.getEntity();
+            return new Reply(head.getCode(), headers(head), entity == null ? new byte[0] : reader.read(head.getCode(), entity));
+        } catch (IOException | IllegalStateException e) {
+            throw explain(e);
+        } finally {
+            end();
+        }
+    }
+
+    private ClassicHttpResponse begin() throws IOException {
         HttpClientContext context = compose();
         deadlineNanos = System.nanoTime() + limits.time().toNanos();
-        ScheduledFuture<?> watch = DEADLINES.scheduleWithFixedDelay(
+        watch = DEADLINES.scheduleWithFixedDelay(
                 this::abortIfOverdue, CHECK_INTERVAL_MS, CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
-        ClassicHttpResponse response = null;
-        try {
-            response = http.executeOpen(null, message, context);
-            if (context.getRequest() == null) {
-                // The request was not sent, because there is no tunnel.
-                // HttpClient returns the proxy's answer as the peer's, and a 404 would pass for a missing object.
-                throw new IOException("the proxy refused to connect to "
-                        + request.peer() + " (status " + response.getCode()
-                        + "); check its password and rules, or add the host to NO_PROXY");
-            }
-            HttpEntity entity = response.getEntity();
-            return new Reply(
-                    response.getCode(),
-                    Arrays.stream(response.getHeaders())
-                            .map(header -> Map.entry(header.getName(), header.getValue()))
-                            .toList(),
-                    entity == null ? new byte[0] : reader.read(response.getCode(), entity));
-        } catch (IOException e) {
-            throw explain(e, response != null);
-        } catch (IllegalStateException e) {
-            // HttpClient reports an abort between two of its steps in this way.
-            throw explain(new IOException(e.getMessage(), e), response != null);
-        } finally {
-            watch.cancel(false);
-            // Closing alone would read the rest of the body.
-            abort();
-            Closer.closeQuietly(response);
-            afterwards.run();
+        ClassicHttpResponse head = http.executeOpen(null, message, context);
+        response = head;
+        if (context.getRequest() == null) {
+            // The request was not sent, because there is no tunnel.
+            // HttpClient returns the proxy's answer as the peer's, and a 404 would pass for a missing object.
+            throw new IOException("the proxy refused to connect to "
+                    + request.peer() + " (status " + head.getCode()
+                    + "); check its password and rules, or add the host to NO_PROXY");
         }
+        return head;
+    }
+
+    private static List<Map.Entry<String, String>> headers(ClassicHttpResponse head) {
+        return Arrays.stream(head.getHeaders())
+                .map(header -> Map.entry(header.getName(), header.getValue()))
+                .toList();
+    }
+
+    private void end() {
+        if (watch != null) {
+            watch.cancel(false);
+        }
+        // Closing alone would read the rest of the body.
+        abort();
+        Closer.closeQuietly(response);
+        afterwards.run();
     }
 
     @SuppressWarnings("deprecation") // The replacement of setConnectTimeout applies to a whole client.
@@ -280,7 +344,10 @@ public final class BoundedCall {
         }
     }
 
-    private IOException explain(IOException failure, boolean hasHead) {
+    private IOException explain(Exception thrown) {
+        // HttpClient reports an abort between two of its steps by an IllegalStateException.
+        IOException failure = thrown instanceof IOException io ? io : new IOException(thrown.getMessage(), thrown);
+        boolean hasHead = response != null;
         if (isOverdue) {
             String time = DurationText.format(limits.time());
             return new PeerLimitException(request.peer()

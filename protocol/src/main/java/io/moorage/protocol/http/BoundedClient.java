@@ -1,5 +1,6 @@
 package io.moorage.protocol.http;
 
+import java.io.InputStream;
 import com.google.common.base.Suppliers;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.http.BoundedCall.ProxyChoice;
@@ -71,6 +72,9 @@ public final class BoundedClient implements AutoCloseable {
                     .findFirst();
         }
     }
+
+    /** A response whose body has not been read yet. */
+    public record OpenReply(int status, List<Map.Entry<String, String>> headers, InputStream body) {}
 
     /** The peer has exceeded a limit. The message names both. A retry would most likely do the same. */
     public static final class PeerLimitException extends IOException {

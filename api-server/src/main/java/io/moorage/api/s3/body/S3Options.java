@@ -1,5 +1,6 @@
 package io.moorage.api.s3.body;
 
+import io.moorage.admin.checksum.ChecksumAlgorithm;
 import io.moorage.api.s3.http.Headers;
 import io.moorage.api.s3.http.Query;
 import io.moorage.api.s3.http.RequestHead;
@@ -116,7 +117,7 @@ public final class S3Options {
     static void checkChecksumName(String name) {
         if (name.startsWith(CHECKSUM)
                 && !Set.of("algorithm", "mode", "type").contains(name.substring(CHECKSUM.length()))) {
-            ChecksumAlgorithm.parse(name.substring(CHECKSUM.length()));
+            ChecksumFields.algorithm(name.substring(CHECKSUM.length()));
         }
     }
 }

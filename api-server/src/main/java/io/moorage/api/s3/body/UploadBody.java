@@ -1,5 +1,10 @@
 package io.moorage.api.s3.body;
 
+import io.moorage.admin.checksum.ContentFacts;
+import io.moorage.admin.checksum.BackgroundDigest;
+import io.moorage.admin.checksum.RunningChecksum;
+import io.moorage.admin.checksum.ObjectChecksum;
+import io.moorage.admin.checksum.ChecksumAlgorithm;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.s3.http.Headers;
 import io.moorage.api.s3.http.S3ErrorCode;
@@ -39,7 +44,11 @@ public final class UploadBody extends BulkInputStream {
      * @param checksum if the client sent one or the caller asked for one
      */
     public record Digests(long size, byte[] md5, Optional<ObjectChecksum> checksum) {
-        /** The MD5 in hex: the ETag of an object that was uploaded in one piece. */
+        public ContentFacts facts() {
+ return new ContentFacts(size, checksum);
+ }
+
+/** The MD5 in hex: the ETag of an object that was uploaded in one piece. */
         public String etag() {
             return HexFormat.of().formatHex(md5);
         }
@@ -82,7 +91,7 @@ public final class UploadBody extends BulkInputStream {
             }
             Optional<ChecksumAlgorithm> algorithm =
                     inHeader.isEmpty() ? inTrailer.stream().findFirst() : Optional.of(inHeader.get(0));
-            Optional<ChecksumAlgorithm> named = headers.first(ALGORITHM_OF_SDK).map(ChecksumAlgorithm::parse);
+            Optional<ChecksumAlgorithm> named = headers.first(ALGORITHM_OF_SDK).map(ChecksumFields::algorithm);
             if (named.isPresent() && !named.equals(algorithm)) {
                 throw new S3Exception(
                         S3ErrorCode.INVALID_REQUEST,

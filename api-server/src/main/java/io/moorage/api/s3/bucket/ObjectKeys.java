@@ -1,5 +1,6 @@
 package io.moorage.api.s3.bucket;
 
+import io.moorage.admin.lifecycle.ObjectRecords;
 import com.google.common.base.Utf8;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Target;
@@ -39,9 +40,7 @@ public final class ObjectKeys {
 
     /** Returns the key of the object that an entry stands for. */
     public static String shown(String entryKey) {
-        return entryKey.endsWith("/" + S3Target.CONTENT_OF_DIRECTORY)
-                ? entryKey.substring(0, entryKey.length() - 1)
-                : entryKey;
+        return ObjectRecords.objectKey(entryKey);
     }
 
     /** Returns the key of the entry with a version of an object. Reads only for keys that end with "/". */

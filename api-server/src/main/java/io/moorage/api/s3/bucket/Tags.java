@@ -1,5 +1,6 @@
 package io.moorage.api.s3.bucket;
 
+import io.moorage.admin.lifecycle.ObjectRecords;
 import io.moorage.api.s3.http.Query;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
@@ -57,9 +58,7 @@ public record Tags(Map<String, String> tags) {
 
     /** The inverse of {@link #parseHeader}. */
     public String toHeader() {
-        return tags.entrySet().stream()
-                .map(tag -> PercentCoding.encode(tag.getKey()) + "=" + PercentCoding.encode(tag.getValue()))
-                .collect(Collectors.joining("&"));
+        return ObjectRecords.encodeTags(tags);
     }
 
     /** Reads a Tagging document. @param max number of tags @throws S3Exception MalformedXML, InvalidTag */

@@ -1,5 +1,6 @@
 package io.moorage.api.s3.http;
 
+import io.moorage.admin.lifecycle.ObjectRecords;
 import io.moorage.protocol.StoreLimits;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
@@ -19,7 +20,7 @@ public record S3Target(String bucket, String key) {
     public static final int MAX_KEY_BYTES = 1024;
 
     /** Follows a key that ends with "/" in the key of the file that holds its content. */
-    public static final String CONTENT_OF_DIRECTORY = "\u0001";
+    public static final String CONTENT_OF_DIRECTORY = ObjectRecords.CONTENT_OF_DIRECTORY;
 
     /** The root of a snapshot, which does not count for the length of a key. */
     private static final Pattern SNAPSHOT_ROOT = Pattern.compile("^\\.snapshot/[^/]{1,512}/");

@@ -1,9 +1,10 @@
 package io.moorage.api.s3.multipart;
 
+import io.moorage.api.s3.body.ChecksumFields;
 import io.moorage.admin.lifecycle.UploadDirectory;
 import io.moorage.api.s3.auth.S3Exchange;
-import io.moorage.api.s3.body.ChecksumAlgorithm;
-import io.moorage.api.s3.body.ObjectChecksum;
+import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.api.s3.bucket.AccessControlLists;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.bucket.ObjectLockConfiguration;
@@ -13,7 +14,7 @@ import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.multipart.Upload.ChecksumChoice;
-import io.moorage.api.s3.object.ContentFacts;
+import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.s3.object.NewObject;
 import io.moorage.api.s3.object.StoredObject;
 import io.moorage.client.PutOptions;
@@ -94,9 +95,9 @@ public final class MultipartUploads {
 
     private static Optional<ChecksumChoice> checksum(S3Exchange exchange) {
         Optional<ChecksumAlgorithm> algorithm =
-                exchange.header("x-amz-checksum-algorithm").map(ChecksumAlgorithm::parse);
+                exchange.header("x-amz-checksum-algorithm").map(ChecksumFields::algorithm);
         Optional<ObjectChecksum.Type> type =
-                exchange.header("x-amz-checksum-type").map(ObjectChecksum.Type::parse);
+                exchange.header("x-amz-checksum-type").map(ChecksumFields::type);
         if (algorithm.isEmpty()) {
             if (type.isPresent()) {
                 throw new S3Exception(

@@ -1,9 +1,10 @@
 package io.moorage.api.s3.multipart;
 
+import io.moorage.api.s3.body.ChecksumFields;
 import io.moorage.api.s3.auth.S3Exchange;
-import io.moorage.api.s3.body.ChecksumAlgorithm;
-import io.moorage.api.s3.body.MultipartDigests;
-import io.moorage.api.s3.body.ObjectChecksum;
+import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.admin.checksum.MultipartDigests;
+import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.encryption.CustomerKey;
 import io.moorage.api.s3.encryption.EncryptionInfo;
@@ -15,7 +16,7 @@ import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlReader;
 import io.moorage.api.s3.http.XmlReader.Fields;
 import io.moorage.api.s3.multipart.Upload.ChecksumChoice;
-import io.moorage.api.s3.object.ContentFacts;
+import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.s3.object.ObjectLookup;
 import io.moorage.api.s3.object.StoredObject;
 import io.moorage.api.s3.object.WriteTarget;
@@ -196,7 +197,7 @@ public final class UploadCompletion {
             xml.text("Bucket", bucket);
             xml.echo("Key", key);
             xml.text("ETag", object.quotedEtag());
-            object.facts().flatMap(ContentFacts::checksum).ifPresent(checksum -> checksum.write(xml));
+            object.facts().flatMap(ContentFacts::checksum).ifPresent(checksum -> ChecksumFields.write(xml, checksum));
         });
     }
 
@@ -331,7 +332,7 @@ public final class UploadCompletion {
                 .map(algorithm -> new ChecksumChoice(
                         algorithm,
                         exchange.header("x-amz-checksum-type")
-                                .map(ObjectChecksum.Type::parse)
+                                .map(ChecksumFields::type)
                                 .filter(algorithm::supports)
                                 .orElse(algorithm.defaultType())));
     }
@@ -382,7 +383,7 @@ public final class UploadCompletion {
                 }
             });
         }
-        exchange.header("x-amz-checksum-type").map(ObjectChecksum.Type::parse).ifPresent(type -> {
+        exchange.header("x-amz-checksum-type").map(ChecksumFields::type).ifPresent(type -> {
             if (facts.checksum().filter(sum -> sum.type() == type).isEmpty()) {
                 throw new S3Exception(
                         S3ErrorCode.BAD_DIGEST, "The upload was not created with the checksum type " + type + ".");

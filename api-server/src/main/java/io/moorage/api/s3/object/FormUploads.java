@@ -1,9 +1,10 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.api.s3.body.ChecksumFields;
 import io.moorage.api.s3.auth.PostPolicy;
 import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.auth.S3Signatures;
-import io.moorage.api.s3.body.ChecksumAlgorithm;
+import io.moorage.admin.checksum.ChecksumAlgorithm;
 import io.moorage.api.s3.body.Payload;
 import io.moorage.api.s3.body.PostForm;
 import io.moorage.api.s3.body.S3Options;
@@ -104,7 +105,7 @@ public final class FormUploads {
                 form,
                 options,
                 Payload.UNSIGNED,
-                options.first("x-amz-checksum-algorithm").map(ChecksumAlgorithm::parse));
+                options.first("x-amz-checksum-algorithm").map(ChecksumFields::algorithm));
         body.limitTo(Math.min(
                 ObjectWrites.MAX_BYTES, policy.map(PostPolicy::maxLength).orElse(Long.MAX_VALUE)));
         UploadedContent content = new UploadedContent(body, encryption.forObject(options, bucket.defaultEncryption()));

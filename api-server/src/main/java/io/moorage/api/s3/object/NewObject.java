@@ -1,5 +1,6 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.s3.body.UploadBody;
 import io.moorage.api.s3.bucket.Tags;
 import io.moorage.api.s3.http.Headers;

@@ -1,5 +1,7 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.api.s3.body.ChecksumFields;
+import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.bucket.Bucket;
@@ -57,7 +59,7 @@ public final class ObjectAttributes {
             }
             if (wanted.contains("Checksum")) {
                 facts.flatMap(ContentFacts::checksum)
-                        .ifPresent(checksum -> xml.element("Checksum", () -> checksum.write(xml)));
+                        .ifPresent(checksum -> xml.element("Checksum", () -> ChecksumFields.write(xml, checksum)));
             }
             if (wanted.contains("ObjectParts")) {
                 facts.filter(known -> !known.partSizes().isEmpty())
@@ -88,7 +90,7 @@ public final class ObjectAttributes {
             xml.element("Part", () -> {
                 xml.text("PartNumber", part);
                 xml.text("Size", sizes.get(part - 1));
-                facts.partChecksum(part).ifPresent(checksum -> checksum.writeValue(xml));
+                facts.partChecksum(part).ifPresent(checksum -> ChecksumFields.writeValue(xml, checksum));
             });
         }
     }

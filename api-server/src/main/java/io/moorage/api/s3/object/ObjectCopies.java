@@ -1,10 +1,12 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.api.s3.body.ChecksumFields;
+import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.s3.auth.S3Exchange;
-import io.moorage.api.s3.body.ChecksumAlgorithm;
-import io.moorage.api.s3.body.ObjectChecksum;
-import io.moorage.api.s3.body.RunningChecksum;
+import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.admin.checksum.ObjectChecksum;
+import io.moorage.admin.checksum.RunningChecksum;
 import io.moorage.api.s3.bucket.AccessControlLists;
 import io.moorage.api.s3.bucket.Authorization;
 import io.moorage.api.s3.bucket.Bucket;
@@ -191,7 +193,7 @@ public final class ObjectCopies {
             throws IOException {
         Optional<ObjectChecksum> stored = original.facts().flatMap(ContentFacts::checksum);
         Optional<ChecksumAlgorithm> algorithm = exchange.header("x-amz-checksum-algorithm")
-                .map(ChecksumAlgorithm::parse)
+                .map(ChecksumFields::algorithm)
                 .or(() -> stored.map(ObjectChecksum::algorithm));
         Optional<ObjectChecksum> known = stored.filter(
                 sum -> sum.type() == ObjectChecksum.Type.FULL_OBJECT && algorithm.get() == sum.algorithm());

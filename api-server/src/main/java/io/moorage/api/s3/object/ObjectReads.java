@@ -1,5 +1,6 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.http.ByteRange;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.s3.auth.S3Exchange;

@@ -1,5 +1,6 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.body.UploadBody;
 import io.moorage.api.s3.bucket.AccessControlLists;
@@ -87,7 +88,7 @@ public final class ObjectWrites {
             return content.digests();
         };
         StoredObject stored = target.write(() -> target.isDirectory()
-                ? target.putDirectory(object, ContentFacts.of(body.digests()))
+                ? target.putDirectory(object, body.digests().facts())
                 : putFile(target, object, content, lock, digests, posix));
         if (!target.isDirectory()) {
             encryptor.ifPresent(used -> used.responseHeaders().forEach(exchange::setHeader));

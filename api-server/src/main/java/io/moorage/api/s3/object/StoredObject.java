@@ -1,5 +1,6 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.admin.checksum.ContentFacts;
 import io.javalin.http.Context;
 import io.moorage.admin.lifecycle.LifecycleEvaluation;
 import io.moorage.admin.lifecycle.ObjectRecords;
@@ -34,18 +35,13 @@ import java.util.Optional;
  * headers that are returned as sent.
  */
 public record StoredObject(Entry entry) {
-    /**
-     * Holds {@link ContentFacts}. The store drops attributes named "digest.*" when another API appends to the entry.
-     */
-    public static final String CONTENT_FACTS = "digest.s3";
+    public static final String CONTENT_FACTS = ContentFacts.ATTRIBUTE;
 
     static final String TAGS = ObjectRecords.TAGS;
 
     static final String STORAGE_CLASS = ColdPlaces.STORAGE_CLASS;
-    public static final String REDIRECT = "s3.redirect";
-
-    /** Names the stored headers that were sent in Latin-1, in lower case and separated by commas. The others were sent in UTF-8. */
-    static final String LATIN1 = "s3.latin-1";
+    public static final String REDIRECT = ObjectRecords.REDIRECT;
+    static final String LATIN1 = ObjectRecords.LATIN1;
 
     /** Post or Copy, for an object that neither PutObject nor a multipart upload has written. Notifications name the operation. */
     public static final String ORIGIN = "s3.origin";
@@ -53,23 +49,11 @@ public record StoredObject(Entry entry) {
     /** Id of the multipart upload that created an object. */
     public static final String UPLOAD_ID = "s3.upload";
 
-    /**
-     * Request headers that are stored with an object and returned as they were sent, with the attributes that hold
-     * them.
-     */
-    static final Map<String, String> STORED_HEADERS = new LinkedHashMap<>();
-
-    static {
-        STORED_HEADERS.put("Cache-Control", "s3.cache-control");
-        STORED_HEADERS.put("Content-Disposition", "s3.content-disposition");
-        STORED_HEADERS.put("Content-Encoding", "s3.content-encoding");
-        STORED_HEADERS.put("Content-Language", "s3.content-language");
-        STORED_HEADERS.put("Expires", "s3.expires");
-    }
+    static final Map<String, String> STORED_HEADERS = ObjectRecords.STORED_HEADERS;
 
     static final String STANDARD = ObjectRecords.STANDARD;
 
-    static final String MD5 = "md5";
+    static final String MD5 = ObjectRecords.MD5;
 
     public static MetadataItem item(String name, String value) {
         return MetadataItem.newBuilder().setName(name).setValue(value).build();
@@ -84,14 +68,9 @@ public record StoredObject(Entry entry) {
      * version, which alone can recur after a restore. It ends with a dash and a number, from which clients conclude that it is no MD5.
      */
     public String etag() {
-        Optional<String> stored = facts().flatMap(ContentFacts::etag);
+        Optional<String> stored = ContentFacts.storedEtag(entry);
         if (stored.isPresent()) {
             return stored.get();
-        }
-        for (Digest digest : entry.getDigestsList()) {
-            if (digest.getAlgorithm().equals(MD5)) {
-                return HexFormat.of().formatHex(digest.getValue().toByteArray());
-            }
         }
         return String.format(Locale.ROOT, "%016x%016x-1", entry.getModifiedAtMs(), entry.getVersion());
     }
@@ -115,7 +94,7 @@ public record StoredObject(Entry entry) {
 
     /** Empty if there are none, or if another API has changed the content since. */
     public Optional<ContentFacts> facts() {
-        return attribute(CONTENT_FACTS).flatMap(ContentFacts::decode).filter(facts -> facts.size() == size());
+        return ContentFacts.of(entry);
     }
 
     public Tags tags() {

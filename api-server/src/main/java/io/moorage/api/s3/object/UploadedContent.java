@@ -1,5 +1,6 @@
 package io.moorage.api.s3.object;
 
+import io.moorage.admin.checksum.ContentFacts;
 import com.google.protobuf.ByteString;
 import io.moorage.api.s3.body.UploadBody;
 import io.moorage.api.s3.encryption.ObjectEncryption.Encryptor;
@@ -52,7 +53,7 @@ public record UploadedContent(UploadBody body, Optional<Encryptor> encryptor) {
     }
 
     public ContentFacts facts() {
-        return facts(encryptor, ContentFacts.of(bodyDigests()), bodyDigests().etag());
+        return facts(encryptor, bodyDigests().facts(), bodyDigests().etag());
     }
 
     /** Adds the attribute for the encryption, if there is one. */

@@ -1,5 +1,8 @@
 package io.moorage.api.s3.body;
 
+import io.moorage.admin.checksum.MultipartDigests;
+import io.moorage.admin.checksum.ObjectChecksum;
+import io.moorage.admin.checksum.ChecksumAlgorithm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;

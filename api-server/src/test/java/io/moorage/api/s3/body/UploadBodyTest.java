@@ -1,5 +1,7 @@
 package io.moorage.api.s3.body;
 
+import io.moorage.admin.checksum.ObjectChecksum;
+import io.moorage.admin.checksum.ChecksumAlgorithm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 

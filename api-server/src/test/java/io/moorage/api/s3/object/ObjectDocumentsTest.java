@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.moorage.api.s3.XmlFuzzing;
-import io.moorage.api.s3.body.ChecksumAlgorithm;
-import io.moorage.api.s3.body.ObjectChecksum;
+import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.bucket.Tags;
 import io.moorage.api.s3.bucket.TestBuckets;

@@ -255,7 +255,7 @@ public final class ApiServerResources {
         List<PolicyRule> rules = new ArrayList<>();
         rules.add(rule(Moorage.GROUP, List.of(CLUSTERS, "volumes", "storageusers"), "get", "list", "watch")
                 .build());
-        rules.add(rule(Moorage.GROUP, List.of("backups", "scheduledbackups", "restores", "snapshots"), "list")
+        rules.add(rule(Moorage.GROUP, List.of("backups", "scheduledbackups", "restores", "imports", "snapshots"), "list")
                 .build());
         boolean managesUsers = Boolean.TRUE.equals(cluster.getSpec().api().manageUsers());
         rules.add(rule(

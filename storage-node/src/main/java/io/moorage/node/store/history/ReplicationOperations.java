@@ -32,6 +32,10 @@ public final class ReplicationOperations {
 
     /** @throws Refusal READ_ONLY if the command is a write and lacks the volume's fencing token, or comes after its write lease */
     public static void checkFence(HistoryContext context, VolumeState volume, Command command) {
+        if (volume.spec.getImportFence() != 0 && context.format() >= StoreFormat.IMPORTS) {
+            checkImportFence(volume, command);
+            return;
+        }
         if (volume.replication.getRole() == SiteRole.SITE_ROLE_STANDBY
                 && context.format() >= StoreFormat.TRUE_COPIES
                 && changesOnlyNoncurrent(context, volume, command)) {
@@ -56,6 +60,15 @@ public final class ReplicationOperations {
                     "volume '" + volume.spec.getName()
                             + "' is read-only, because its second site is more than replicateTo.maxLag behind and may have been"
                             + " promoted; the condition Replicating of the Volume says what to do");
+        }
+    }
+
+    private static void checkImportFence(VolumeState volume, Command command) {
+        if (command.getFence() != volume.spec.getImportFence() && CommandTraits.of(command).isWrite()) {
+            throw Refusal.of(
+                    ErrorCode.ERROR_CODE_READ_ONLY,
+                    "volume '" + volume.spec.getName()
+                            + "' is read-only while an import fills it; write to the import's source, or finish the import");
         }
     }
 

@@ -77,6 +77,7 @@ public final class VolumeManagement {
         }
         checkVersioning(context, update.getSpec().getVersioning());
         checkNoVersionsAreLost(context, volume, update.getSpec().getVersioning());
+        checkImportBegins(context, volume, update.getSpec().getImportFence());
         if (volume.tree != null && !update.getSpec().getMountable()) {
             throw Refusal.invalid(
                     "volume '" + volume.spec.getName() + "' is mountable, which cannot be undone; set mountable,"
@@ -94,6 +95,17 @@ public final class VolumeManagement {
         volume.version = context.version();
         volume.dirty = true;
         return volume.toProto();
+    }
+
+    /** An import deletes what its source lacks, so it must never get a volume that clients have written. */
+    private static void checkImportBegins(VolumeContext context, VolumeState volume, long fence) {
+        if (context.format() >= StoreFormat.IMPORTS
+                && fence != 0
+                && fence != volume.spec.getImportFence()
+                && (volume.entries > 0 || volume.noncurrentVersions > 0 || volume.cloning != null)) {
+            throw notEmpty("volume '" + volume.spec.getName()
+                    + "' is not empty, so no import can begin to fill it; remove its annotation moorage.io/import");
+        }
     }
 
     /** Stores of format 2 ignore the versioning in specs. */

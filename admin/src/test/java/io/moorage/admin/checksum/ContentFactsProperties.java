@@ -1,9 +1,7 @@
-package io.moorage.api.s3.object;
+package io.moorage.admin.checksum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.moorage.api.s3.body.ChecksumAlgorithm;
-import io.moorage.api.s3.body.ObjectChecksum;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;

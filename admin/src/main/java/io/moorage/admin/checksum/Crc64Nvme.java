@@ -1,4 +1,4 @@
-package io.moorage.api.s3.body;
+package io.moorage.admin.checksum;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;

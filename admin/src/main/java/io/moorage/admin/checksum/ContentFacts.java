@@ -1,8 +1,9 @@
-package io.moorage.api.s3.object;
+package io.moorage.admin.checksum;
 
-import io.moorage.api.s3.body.ChecksumAlgorithm;
-import io.moorage.api.s3.body.ObjectChecksum;
-import io.moorage.api.s3.body.UploadBody;
+import java.util.HexFormat;
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.EntryEncryption;
+import io.moorage.admin.lifecycle.ObjectRecords;
 import io.moorage.protocol.PartSizes;
 import java.util.List;
 import java.util.Optional;
@@ -23,6 +24,9 @@ public record ContentFacts(
         Optional<ObjectChecksum> checksum,
         List<Long> partSizes,
         List<String> partChecksums) {
+    /** Name of the attribute. The store drops attributes named "digest.*" when another API appends to the entry. */
+    public static final String ATTRIBUTE = "digest.s3";
+
     /** Leaves most of an entry's 16 KiB of attributes to the others. */
     private static final int MAX_PARTS_LENGTH = 4096;
 
@@ -36,8 +40,21 @@ public record ContentFacts(
         this(size, Optional.empty(), checksum, List.of(), List.of());
     }
 
-    static ContentFacts of(UploadBody.Digests digests) {
-        return new ContentFacts(digests.size(), digests.checksum());
+    
+
+    /** Returns empty if an entry has none, or if another API has changed its content since. */
+    public static Optional<ContentFacts> of(Entry entry) {
+        return ObjectRecords.attribute(entry, ATTRIBUTE)
+                .flatMap(ContentFacts::decode)
+                .filter(facts -> facts.size() == EntryEncryption.plainSize(entry));
+    }
+
+    /** Returns the ETag that was stored with an entry, without quotes; empty if its writer knew no MD5. */
+    public static Optional<String> storedEtag(Entry entry) {
+        return of(entry).flatMap(ContentFacts::etag).or(() -> entry.getDigestsList().stream()
+                .filter(digest -> digest.getAlgorithm().equals(ObjectRecords.MD5))
+                .findFirst()
+                .map(digest -> HexFormat.of().formatHex(digest.getValue().toByteArray())));
     }
 
     /** Whether an entry needs the attribute at all. */
@@ -45,12 +62,12 @@ public record ContentFacts(
         return etag.isPresent() || checksum.isPresent();
     }
 
-    ContentFacts withEtag(String other) {
+    public ContentFacts withEtag(String other) {
         return new ContentFacts(size, Optional.of(other), checksum, partSizes, partChecksums);
     }
 
     /** @param part from 1 */
-    Optional<ObjectChecksum> partChecksum(int part) {
+    public Optional<ObjectChecksum> partChecksum(int part) {
         return partChecksums.size() == partSizes.size() && part <= partChecksums.size()
                 ? checksum.map(
                         whole -> new ObjectChecksum(whole.algorithm(), whole.type(), partChecksums.get(part - 1)))
@@ -78,7 +95,7 @@ public record ContentFacts(
     }
 
     /** Empty if the text is malformed. */
-    static Optional<ContentFacts> decode(String text) {
+    public static Optional<ContentFacts> decode(String text) {
         long size = -1;
         Optional<String> etag = Optional.empty();
         Optional<ObjectChecksum> checksum = Optional.empty();

@@ -1,7 +1,5 @@
-package io.moorage.api.s3.body;
+package io.moorage.admin.checksum;
 
-import io.moorage.api.s3.http.S3ErrorCode;
-import io.moorage.api.s3.http.S3Exception;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Locale;
@@ -29,7 +27,7 @@ public enum ChecksumAlgorithm {
     }
 
     /** Length of a value in bytes. */
-    int length() {
+    public int length() {
         return length;
     }
 
@@ -72,21 +70,10 @@ public enum ChecksumAlgorithm {
         };
     }
 
-    /** Parses x-amz-checksum-algorithm, in any case. @throws S3Exception InvalidRequest */
-    public static ChecksumAlgorithm parse(String name) {
-        for (ChecksumAlgorithm algorithm : values()) {
-            if (algorithm.name().equalsIgnoreCase(name)) {
-                return algorithm;
-            }
-        }
-        throw new S3Exception(
-                S3ErrorCode.INVALID_REQUEST,
-                "Checksum algorithm provided is unsupported: '" + name
-                        + "'. Please try again with any of the valid types: " + Arrays.toString(values()));
-    }
+    
 
     /** Finds the algorithm of a header or trailer. */
-    static Optional<ChecksumAlgorithm> ofHeader(String name) {
+    public static Optional<ChecksumAlgorithm> ofHeader(String name) {
         for (ChecksumAlgorithm algorithm : values()) {
             if (algorithm.header().equalsIgnoreCase(name)) {
                 return Optional.of(algorithm);
@@ -95,19 +82,5 @@ public enum ChecksumAlgorithm {
         return Optional.empty();
     }
 
-    /** Decodes a base64 value. @throws S3Exception BadDigest if it is malformed or has another length */
-    byte[] decode(String base64) {
-        try {
-            byte[] value = Base64.getDecoder().decode(base64.trim());
-            if (value.length == length) {
-                return value;
-            }
-        } catch (IllegalArgumentException e) {
-            // Reported below.
-        }
-        throw new S3Exception(
-                S3ErrorCode.BAD_DIGEST,
-                "Value for " + header() + " header is invalid: '" + base64 + "' must be base64 of " + length
-                        + " bytes.");
-    }
+    
 }

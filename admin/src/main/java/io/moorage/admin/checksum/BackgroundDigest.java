@@ -1,4 +1,4 @@
-package io.moorage.api.s3.body;
+package io.moorage.admin.checksum;
 
 import com.google.common.util.concurrent.MoreExecutors;
 import io.moorage.protocol.DaemonThreads;

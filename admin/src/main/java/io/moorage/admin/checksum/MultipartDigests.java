@@ -1,4 +1,4 @@
-package io.moorage.api.s3.body;
+package io.moorage.admin.checksum;
 
 import java.util.Base64;
 import java.util.HexFormat;

@@ -1,4 +1,4 @@
-package io.moorage.api.s3.body;
+package io.moorage.admin.checksum;
 
 import com.dynatrace.hash4j.hashing.HashStream128;
 import com.dynatrace.hash4j.hashing.HashStream64;

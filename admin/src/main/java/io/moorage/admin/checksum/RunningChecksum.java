@@ -1,4 +1,4 @@
-package io.moorage.api.s3.body;
+package io.moorage.admin.checksum;
 
 import io.moorage.protocol.BulkCrypto;
 import java.io.FilterInputStream;
