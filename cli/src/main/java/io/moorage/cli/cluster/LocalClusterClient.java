@@ -1,5 +1,6 @@
 package io.moorage.cli.cluster;
 
+import java.util.function.Predicate;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.moorage.cli.process.ManagedProcess;
@@ -215,10 +216,15 @@ public final class LocalClusterClient {
      */
     public JsonNode awaitOutcome(JsonNode resource, List<Reason> failures, Consumer<JsonNode> meanwhile)
             throws IOException {
+        return awaitOutcome(resource, failures, present -> true, meanwhile);
+    }
+
+    /** Like the other {@code awaitOutcome}, but it ignores the conditions of a resource until that passes a test. */
+    public JsonNode awaitOutcome(JsonNode resource, List<Reason> failures, Predicate<JsonNode> isCurrent, Consumer<JsonNode> meanwhile)
+            throws IOException {
         for (long polls = 1; ; polls++) {
             JsonNode present = get(path(resource));
-            boolean isCurrent = present.at("/status/observedGeneration").asLong() >= present.at("/metadata/generation").asLong();
-            if (isCurrent && (isTrue(present, "Ready") || present.at("/status/conditions").findValuesAsText("reason").stream()
+            if (isCurrent.test(present) && (isTrue(present, "Ready") || present.at("/status/conditions").findValuesAsText("reason").stream()
                             .map(Reason::of)
                             .anyMatch(failures::contains))) {
                 return present;

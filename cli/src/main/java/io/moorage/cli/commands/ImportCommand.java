@@ -9,7 +9,7 @@ import io.moorage.cli.cluster.LocalClusterClient;
 import io.moorage.cli.session.CliCommand;
 import io.moorage.cli.terminal.ExitCode;
 import io.moorage.cli.terminal.Failure;
-import io.moorage.cli.terminal.ShellLine;
+import io.moorage.console.web.ShellLine;
 import io.moorage.crds.Import;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.ValidationRules;

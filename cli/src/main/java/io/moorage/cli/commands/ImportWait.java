@@ -45,7 +45,7 @@ final class ImportWait {
         session.interruption().leaves(() -> "the import continues; `" + again + " --cancel` stops it");
         JsonNode outcome;
         try (ProgressLine line = new ProgressLine(session)) {
-            outcome = cluster.awaitOutcome(resource, FAILURES, present -> show(present, line));
+            outcome = cluster.awaitOutcome(resource, FAILURES, ImportWait::isCurrent, present -> show(present, line));
         }
         JsonNode status = outcome.path("status");
         announce(status);
@@ -73,9 +73,13 @@ final class ImportWait {
         return ExitCode.DONE;
     }
 
-    private void show(JsonNode present, ProgressLine line) {
+    private static boolean isCurrent(JsonNode present) {
+ return present.at("/status/observedGeneration").asLong() == present.at("/metadata/generation").asLong();
+}
+
+private void show(JsonNode present, ProgressLine line) {
         JsonNode status = present.path("status");
-        if (status.path("observedGeneration").asLong() == present.at("/metadata/generation").asLong()) {
+        if (isCurrent(present)) {
             announce(status);
             String message = LocalClusterClient.message(present, Moorage.READY);
             int figures = message.lastIndexOf(": ");
