@@ -162,8 +162,13 @@ public interface VersionedStore {
      * @param versionMarker continues within {@code keyMarker}, with its versions older than this one; 0 = skips the key
      * @param limit 1 to 1000, for versions and common prefixes together; a page may be shorter and says whether it is
      *     the last
+     * @param versionIdMarker the id of the version that {@code versionMarker} stands for, which may be deleted by now; "" = none
      */
-    record VersionListing(String prefix, String delimiter, String keyMarker, long versionMarker, int limit) {}
+    record VersionListing(String prefix, String delimiter, String keyMarker, long versionMarker, int limit, String versionIdMarker) {
+        public VersionListing(String prefix, String delimiter, String keyMarker, long versionMarker, int limit) {
+            this(prefix, delimiter, keyMarker, versionMarker, limit, "");
+        }
+    }
 
     /** Selects a version by its number ({@link Entry#getVersion()}). */
     static VersionSelector version(long number) {

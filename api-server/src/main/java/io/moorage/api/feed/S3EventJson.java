@@ -1,5 +1,6 @@
 package io.moorage.api.feed;
 
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeKind;
 import io.moorage.protocol.v1.Digest;
@@ -45,7 +46,7 @@ public final class S3EventJson {
                     .map(Digest::getValue)
                     .findFirst()
                     .ifPresent(md5 -> object.put("eTag", HexFormat.of().formatHex(md5.toByteArray())));
-            object.put("versionId", Long.toString(change.getVersion()));
+            object.put("versionId", VersionIds.writtenBy(change));
         }
         object.put("sequencer", sequencer(change));
         return object;

@@ -1,5 +1,6 @@
 package io.moorage.api.files;
 
+import io.moorage.protocol.VersionIds;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer.Permission;
@@ -69,7 +70,7 @@ public final class UnlockedVersionsApi {
         return new UnlockedVersions.Item(
                 // S3 keeps an object whose key ends with a slash as the file U+0001 in that directory.
                 key.endsWith("/\u0001") ? key.substring(0, key.length() - 1) : key,
-                entry.getVersioned() ? Long.toString(entry.getVersion()) : "null",
+                VersionIds.of(entry),
                 EntryEncryption.plainSize(entry),
                 Instant.ofEpochMilli(entry.getModifiedAtMs()),
                 version.getLatest(),

@@ -1,5 +1,6 @@
 package io.moorage.backup.replication;
 
+import io.moorage.client.VersionedStore;
 import com.google.common.util.concurrent.Striped;
 import io.moorage.backup.FileAttempts;
 import io.moorage.backup.replication.ChangedKeys.ChangedKey;
@@ -276,11 +277,17 @@ final class KeyTransfer {
             return;
         }
         try {
-            target.delete(session, key);
+            target.delete(session, key, () -> deleteMarker(key));
             unsent.remove(key);
         } catch (KeyRefusedException e) {
             list(refused(key, e), 0);
         }
+    }
+
+    /** A checkpoint keeps no delete markers. So this finds the marker of a key only if no later version has followed it. */
+    private Optional<Entry> deleteMarker(String key) {
+        return store.versions().find(key, VersionedStore.newest(), ChangedKeys.READ).deleteMarker()
+                .filter(marker -> marker.getVersion() <= checkpoint.asOfVersion());
     }
 
     private Optional<Cause> whyUnsent(String key) {

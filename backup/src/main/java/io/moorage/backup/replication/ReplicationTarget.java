@@ -1,5 +1,7 @@
 package io.moorage.backup.replication;
 
+import java.util.function.Supplier;
+import java.util.Optional;
 import io.moorage.client.EntryReader;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.BeginRound;
@@ -44,6 +46,11 @@ public interface ReplicationTarget extends AutoCloseable {
     default void abandon(Entry entry) {}
 
     void delete(ReplicationState session, String key) throws IOException;
+
+    /** Like the other {@code delete}. A target that keeps version ids asks for the delete marker that the key has in the checkpoint. */
+    default void delete(ReplicationState session, String key, Supplier<Optional<Entry>> marker) throws IOException {
+        delete(session, key);
+    }
 
     /** Stores the fields of the root directory of a mountable volume. A bucket has no place for them. */
     default void putRoot(ReplicationState session, PosixFields fields) throws IOException {}

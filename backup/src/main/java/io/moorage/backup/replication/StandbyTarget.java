@@ -1,5 +1,7 @@
 package io.moorage.backup.replication;
 
+import java.util.function.Supplier;
+import java.util.Optional;
 import com.google.common.hash.Hashing;
 import io.moorage.backup.replication.ReplicationTarget.SharedPrefix;
 import io.moorage.client.EntryReader;
@@ -137,8 +139,14 @@ public final class StandbyTarget implements ReplicationTarget {
 
     @Override
     public void delete(ReplicationState session, String key) throws IOException {
-        call(request(session).setDelete(key));
-    }
+        delete(session, key, Optional::empty); }
+
+@Override
+public void delete(ReplicationState session, String key, Supplier<Optional<Entry>> marker) throws IOException {
+StandbyRequest.Builder request = request(session).setDelete(key);
+marker.get().ifPresent(request::setDeleteMarker);
+call(request);
+}
 
     @Override
     public void advance(ReplicationState session, ReplicationRound round) throws IOException {

@@ -1,5 +1,6 @@
 package io.moorage.client.volume;
 
+import io.moorage.protocol.VersionIds;
 import com.google.common.collect.Iterables;
 import com.google.common.io.ByteSource;
 import com.google.common.io.ByteStreams;
@@ -62,7 +63,7 @@ final class StandbyReceiver {
     private static final Entry SPARSE_PART = Entry.newBuilder()
             .setPosix(PosixFields.newBuilder().setMode(FileModes.REGULAR))
             .build();
-    /** The store refuses a retention that has ended. One that ends within this time is left out. */
+    /** Store format 19 refuses a retention that has ended. One that ends within this time is left out. */
     private static final Duration MIN_RETENTION = Duration.ofMinutes(1);
 
     private final VolumeStore store;
@@ -273,11 +274,8 @@ final class StandbyReceiver {
     }
 
     private void delete(String key) {
-        if (key.endsWith("/")) {
-            store.versions().deleteDirectoryMarker(key, ALWAYS, fenced);
-        } else {
-            store.delete(key, ALWAYS, fenced);
-        }
+        Precondition marker = request.hasDeleteMarker() ? reproducing(request.getDeleteMarker()) : ALWAYS;
+if (key.endsWith("/")) { store.versions().deleteDirectoryMarker(key, marker, fenced); } else { store.delete(key, marker, fenced); }
     }
 
     private void complete(Entry entry) {
@@ -341,11 +339,11 @@ final class StandbyReceiver {
         return VolumeReplication.UPLOADS + request.getUpload() + "/";
     }
 
-    /** Keeps the times of an entry, and makes a file a hard link of those that are its links on the other site. */
+    /** Keeps the version id and the times of an entry, and makes a file a hard link of those that are its links on the other site. */
     private static Precondition reproducing(Entry entry) {
         return Precondition.newBuilder()
                 .setOriginal(Original.newBuilder()
-                        .setCreatedAtMs(entry.getCreatedAtMs())
+                        .setVersionId(VersionIds.of(entry)).setCreatedAtMs(entry.getCreatedAtMs())
                         .setModifiedAtMs(entry.getModifiedAtMs())
                         .setRestoredAtMs(entry.getRestoredAtMs()))
                 .setLinkTag(FileModes.linkTag(entry.getPosix()))

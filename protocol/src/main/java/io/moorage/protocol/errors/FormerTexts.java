@@ -34,11 +34,11 @@ public final class FormerTexts {
         define(RefusalReason.REFUSAL_REASON_KEY_ABSENT, ErrorCode.ERROR_CODE_PRECONDITION_FAILED,
                 "%s does not exist");
         define(RefusalReason.REFUSAL_REASON_GOVERNANCE_RETENTION, ErrorCode.ERROR_CODE_LOCKED,
-                "version %d of %s is retained until %d ms since the epoch: wait, or bypass governance");
+                "version %s of %s is retained until %d ms since the epoch: wait, or bypass governance");
         define(RefusalReason.REFUSAL_REASON_COMPLIANCE_RETENTION, ErrorCode.ERROR_CODE_LOCKED,
-                "version %d of %s is retained until %d ms since the epoch, and nobody can change that");
+                "version %s of %s is retained until %d ms since the epoch, and nobody can change that");
         define(RefusalReason.REFUSAL_REASON_WEAKER_RETENTION, ErrorCode.ERROR_CODE_LOCKED,
-                "version %d of %s is retained until %d ms since the epoch, which can be made later, and neither earlier nor of another mode");
+                "version %s of %s is retained until %d ms since the epoch, which can be made later, and neither earlier nor of another mode");
         define(RefusalReason.REFUSAL_REASON_VOLUME_RETAINED, ErrorCode.ERROR_CODE_LOCKED,
                 "volume '%s' holds versions that are retained until %d ms since the epoch, and nobody can change that");
         define(RefusalReason.REFUSAL_REASON_PAST_RETENTION, ErrorCode.ERROR_CODE_INVALID_ARGUMENT,

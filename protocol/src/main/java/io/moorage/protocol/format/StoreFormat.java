@@ -121,6 +121,8 @@ public final class StoreFormat {
 
     /** Only an import can write to a volume that it fills. */
     public static final int IMPORTS = 20;
+    /** A copy keeps the version id of its original, and a retention that has ended. */
+    public static final int KEPT_IDS = 20;
 
     /** The format of the last release. A group serves clients only when it has at least this format. */
     public static final int LAST_RELEASED = 19;

@@ -1,5 +1,6 @@
 package io.moorage.node.service;
 
+import io.moorage.protocol.VersionIds;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -307,13 +308,11 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
         long volume = request.getVolumeId();
         String key = request.getKey();
         long asOf = request.getConcern().getAsOfVersion();
-        if (request.getVersion().getWhichCase() != VersionSelector.WhichCase.WHICH_NOT_SET) {
+        if (!request.getVersion().equals(VersionSelector.getDefaultInstance())) {
             if (asOf != 0) {
-                VersionSelector selector = request.getVersion();
+                
                 return view.stat(volume, key, asOf, request.getHidden())
-                        .filter(entry -> selector.hasNullVersion()
-                                ? !entry.getVersioned()
-                                : entry.getVersion() == selector.getVersion());
+                        .filter(entry -> VersionIds.selects(request.getVersion(), entry));
             }
             return view.version(volume, key, request.getVersion(), request.getHidden());
         }
@@ -338,7 +337,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                                 request.getPrefix(),
                                 request.getDelimiter(),
                                 request.getKeyMarker(),
-                                request.getVersionMarker(),
+                                request.getVersionIdMarker().isEmpty() ? request.getVersionMarker() : view.versionMarker(request.getVolumeId(), request.getKeyMarker(), request.getVersionIdMarker()),
                                 request.getLimit())));
     }
 

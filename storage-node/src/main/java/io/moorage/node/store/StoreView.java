@@ -1,5 +1,6 @@
 package io.moorage.node.store;
 
+import io.moorage.node.store.versions.VersionMarkers;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.moorage.node.kv.Family;
@@ -326,6 +327,13 @@ public final class StoreView implements AutoCloseable {
                 .setNextKeyMarker(page.nextKey())
                 .setNextVersionMarker(page.nextVersion())
                 .setAppliedVersion(version());
+    }
+
+    /** Returns the version marker with which a listing continues after the version of a key that has, or has had, an id. */
+    public long versionMarker(long volume, String key, String id) {
+        KeyRules.prefix("key_marker", key);
+        Volume found = requireVolume(volume);
+        return VersionMarkers.resolve(reader(volume), found, version(), key, id);
     }
 
     /** Whether the bytes of an inline extent are damaged or lost. */

@@ -325,7 +325,7 @@ final class VersionModel {
 
     private Version select(String key, VersionSelector selector) {
         return switch (selector.getWhichCase()) {
-            case ID -> null;
+            
             case VERSION ->
                 chains.getOrDefault(key, List.of()).stream()
                         .filter(v -> v.version == selector.getVersion())

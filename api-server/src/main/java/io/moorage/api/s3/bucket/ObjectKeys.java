@@ -1,6 +1,7 @@
 package io.moorage.api.s3.bucket;
 
 import io.moorage.admin.lifecycle.ObjectRecords;
+import io.moorage.protocol.VersionIds;
 import com.google.common.base.Utf8;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Target;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class ObjectKeys {
     /** Version id of an object that was written while versioning was not enabled. */
-    public static final String NULL_VERSION = "null";
+    public static final String NULL_VERSION = VersionIds.NULL;
 
     private ObjectKeys() {}
 
@@ -86,12 +87,9 @@ public final class ObjectKeys {
             return VersionedStore.newest();
         }
         String id = versionId.get();
-        if (id.equals(NULL_VERSION)) {
-            return VersionedStore.nullVersion();
-        }
-        if (!id.matches("[0-9]{1,19}")) {
+        if (!VersionIds.isValid(id)) {
             throw S3Exception.invalidArgument("Invalid version id specified", "versionId", id);
         }
-        return VersionedStore.version(Long.parseUnsignedLong(id));
+        return VersionIds.selector(id);
     }
 }

@@ -1,5 +1,6 @@
 package io.moorage.api.s3.notification;
 
+import io.moorage.protocol.VersionIds;
 import io.moorage.api.feed.NotificationEvents;
 import io.moorage.api.feed.NotificationRule;
 import io.moorage.api.feed.S3EventJson;
@@ -53,11 +54,10 @@ public record EventRecords(String region) implements NotificationEvents {
                 object.put("eTag", created.etag());
             }
             if (change.hasRemovedVersion()) {
-                long version = change.getRemovedVersion();
-                object.put("versionId", version == 0 ? ObjectKeys.NULL_VERSION : Long.toUnsignedString(version));
-            } else if (change.getDeleteMarker()
+                object.put("versionId", VersionIds.removedBy(change));
+            } else if (change.getDeleteMarker() || !change.getVersionId().isEmpty()
                     || stored.filter(present -> present.entry().getVersioned()).isPresent()) {
-                object.put("versionId", Long.toUnsignedString(change.getVersion()));
+                object.put("versionId", VersionIds.writtenBy(change));
             }
             for (NotificationRule rule : selecting) {
                 if (rule.wants(event)) {

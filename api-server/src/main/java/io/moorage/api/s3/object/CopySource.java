@@ -51,7 +51,7 @@ public record CopySource(Bucket bucket, String key, Optional<String> version) {
     /** The value of x-amz-copy-source. */
     record Address(String bucket, String key, Optional<String> version) {
         /**
-         * Parses bucket/key or /bucket/key with an optional ?versionId=. Unlike in a path, a plus is a space.
+         * Parses bucket/key or /bucket/key with an optional ?versionId=. A plus is a space in the key, unlike in a path, but not in the id.
          *
          * @throws S3Exception InvalidArgument
          */
@@ -70,7 +70,7 @@ public record CopySource(Bucket bucket, String key, Optional<String> version) {
             S3Target.checkKeyLength(key);
             Optional<String> version = versionAt < 0
                     ? Optional.empty()
-                    : Optional.of(Query.decode(header.substring(versionAt + VERSION.length()), true));
+                    : Optional.of(Query.decode(header.substring(versionAt + VERSION.length()), false));
             if (version.isPresent() && version.get().isEmpty()) {
                 throw S3Exception.invalidArgument("Version id cannot be the empty string", "versionId", "");
             }

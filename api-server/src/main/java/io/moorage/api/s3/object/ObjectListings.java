@@ -1,6 +1,7 @@
 package io.moorage.api.s3.object;
 
 import io.moorage.admin.checksum.ContentFacts;
+import io.moorage.protocol.VersionIds;
 import io.moorage.api.history.SnapshotPath;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.s3.auth.S3Exchange;
@@ -159,7 +160,9 @@ public final class ObjectListings {
                     "version-id-marker",
                     versionMarker);
         }
-        Optional<VersionDetails> details = VersionDetails.askedBy(exchange, bucket, parameters);
+        if (!versionMarker.isEmpty() && !VersionIds.isValid(versionMarker)) {
+throw S3Exception.invalidArgument("Invalid version id specified", "version-id-marker", versionMarker); }
+Optional<VersionDetails> details = VersionDetails.askedBy(exchange, bucket, parameters);
         ListVersionsResponse page = ListVersionsResponse.getDefaultInstance();
         if (parameters.max() > 0) {
             String after = versionMarker.isEmpty()
@@ -169,14 +172,13 @@ public final class ObjectListings {
                     parameters.prefix(),
                     parameters.delimiter(),
                     after,
-                    versionNumber(bucket, after, versionMarker),
-                    parameters.max());
+                    versionNumber(bucket, after, versionMarker), parameters.max(), versionMarker);
             page = bucket.store().versions().listVersions(listing, bucket.options());
         }
         exchange.respond(200, versionsDocument(bucket, parameters, keyMarker, versionMarker, page, details));
     }
 
-    /** Converts a version id to the store's number; 0: the page begins with the newest version after the key marker. */
+    /** Converts a version id to a position, for storage nodes that do not look up ids. 0: the page begins after the key marker. */
     private static long versionNumber(Bucket bucket, String key, String versionId) {
         if (versionId.isEmpty()) {
             return 0;
@@ -187,12 +189,9 @@ public final class ObjectListings {
                     .find(key, VersionedStore.nullVersion(), bucket.options())
                     .entry()
                     .map(Entry::getVersion)
-                    .orElse(0L);
-        }
-        if (!versionId.matches("\\d{1,18}")) {
-            throw S3Exception.invalidArgument("Invalid version id specified", "version-id-marker", versionId);
-        }
-        return Long.parseLong(versionId);
+                    .orElse(Long.MAX_VALUE); }
+long position = VersionIds.position(versionId);
+return position == 0 ? Long.MAX_VALUE : position;
     }
 
     static XmlDocument versionsDocument(

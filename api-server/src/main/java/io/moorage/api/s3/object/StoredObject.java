@@ -1,6 +1,7 @@
 package io.moorage.api.s3.object;
 
 import io.moorage.admin.checksum.ContentFacts;
+import io.moorage.protocol.VersionIds;
 import io.javalin.http.Context;
 import io.moorage.admin.lifecycle.LifecycleEvaluation;
 import io.moorage.admin.lifecycle.ObjectRecords;
@@ -111,7 +112,7 @@ public record StoredObject(Entry entry) {
     }
 
     public String versionId() {
-        return entry.getVersioned() ? Long.toUnsignedString(entry.getVersion()) : ObjectKeys.NULL_VERSION;
+        return VersionIds.of(entry);
     }
 
     /** The version id for responses; empty if versioning was never enabled for the bucket. */

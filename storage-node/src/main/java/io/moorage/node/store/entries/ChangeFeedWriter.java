@@ -1,5 +1,6 @@
 package io.moorage.node.store.entries;
 
+import io.moorage.protocol.VersionIds;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.record.Invariant;
@@ -56,10 +57,10 @@ public final class ChangeFeedWriter {
      * Why an entry changes.
      *
      * @param otherKey the other end of a rename or copy, or ""
-     * @param deleteMarker whether the deletion left a delete marker
+     * @param marker the delete marker that the deletion left, or null
      * @param removed the version that a client deleted for good, or null
      */
-    public record Cause(ChangeKind kind, String otherKey, boolean deleteMarker, Entry removed) {
+    public record Cause(ChangeKind kind, String otherKey, Entry marker, Entry removed) {
         public static final Cause PUT = new Cause(ChangeKind.CHANGE_KIND_PUT);
         public static final Cause APPENDED = new Cause(ChangeKind.CHANGE_KIND_APPENDED);
         public static final Cause DELETED = new Cause(ChangeKind.CHANGE_KIND_DELETED);
@@ -69,34 +70,32 @@ public final class ChangeFeedWriter {
 
         static final Cause VERSION_REMOVED = new Cause(ChangeKind.CHANGE_KIND_VERSION_REMOVED);
 
-        Cause(ChangeKind kind, String otherKey, boolean deleteMarker) {
-            this(kind, otherKey, deleteMarker, null);
-        }
+        private Cause(ChangeKind kind, String otherKey) { this(kind, otherKey, null, null); }
 
         private Cause(ChangeKind kind) {
-            this(kind, "", false);
+            this(kind, "");
         }
 
         Cause byRemovalOf(Entry version) {
-            return new Cause(kind, otherKey, deleteMarker, version);
+            return new Cause(kind, otherKey, marker, version);
         }
 
-        Cause withDeleteMarker() {
-            return new Cause(kind, otherKey, true);
-        }
+        Cause withDeleteMarker(Entry left) { return new Cause(kind, otherKey, left, null); }
+
+boolean deleteMarker() { return marker != null; }
 
         /** Of the source of a rename. */
         public static Cause renamedTo(byte[] target) {
-            return new Cause(ChangeKind.CHANGE_KIND_RENAMED_FROM, Keys.text(target), false);
+            return new Cause(ChangeKind.CHANGE_KIND_RENAMED_FROM, Keys.text(target));
         }
 
         /** Of the target of a rename. */
         public static Cause renamedFrom(byte[] source) {
-            return new Cause(ChangeKind.CHANGE_KIND_RENAMED_TO, Keys.text(source), false);
+            return new Cause(ChangeKind.CHANGE_KIND_RENAMED_TO, Keys.text(source));
         }
 
         public static Cause copiedFrom(byte[] source) {
-            return new Cause(ChangeKind.CHANGE_KIND_COPIED, Keys.text(source), false);
+            return new Cause(ChangeKind.CHANGE_KIND_COPIED, Keys.text(source));
         }
     }
 
@@ -140,8 +139,8 @@ public final class ChangeFeedWriter {
                 .setEntryKind(described == null ? EntryKind.ENTRY_KIND_FILE : described.getKind())
                 .setDeleteMarker(cause.deleteMarker());
         if (cause.removed() != null && context.format() >= StoreFormat.REMOVED_VERSIONS) {
-            change.setRemovedVersion(VersionRecords.idOf(cause.removed()));
-        }
+            change.setRemovedVersion(VersionRecords.positionOf(cause.removed())); }
+if (context.format() >= StoreFormat.KEPT_IDS) { addIds(now, cause, change); }
         if (now != null) {
             change.setSize(now.getSize()).setLeaseId(now.getLeaseId()).addAllDigests(now.getDigestsList());
             if (now.getExtentsCount() == 1 && now.getExtents(0).getInline()) {
@@ -156,6 +155,19 @@ public final class ChangeFeedWriter {
                         change.build().toByteArray());
         volume.feed.count++;
         context.changedVolumes().add(volume.id);
+    }
+
+    /** Adds what the positions in a change do not tell. */
+    private static void addIds(Entry now, Cause cause, Change.Builder change) {
+        if (now != null) {
+            change.setVersionId(now.getVersionId());
+        } else if (cause.deleteMarker()) {
+            change.setVersionId(cause.marker().getVersioned() ? cause.marker().getVersionId() : VersionIds.NULL);
+        }
+        if (cause.removed() != null) {
+            change.setRemovedVersionId(cause.removed().getVersionId())
+                    .setRemovedNullVersion(cause.removed().getVersioned() ? 0 : cause.removed().getVersion());
+        }
     }
 
     /**

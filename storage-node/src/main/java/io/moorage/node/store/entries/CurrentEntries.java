@@ -34,12 +34,14 @@ public final class CurrentEntries {
     private final ExtentReferences references;
     private final ChangeFeedWriter changeFeed;
     private final NoncurrentVersions noncurrent;
+private final KeptIds keptIds;
 
     public CurrentEntries(EntryContext context, ChangeFeedWriter changeFeed, ExtentReferences references) {
         this.context = context;
         this.references = references;
         this.changeFeed = changeFeed;
         this.noncurrent = new NoncurrentVersions(context);
+this.keptIds = new KeptIds(context, noncurrent);
     }
 
     public ExtentReferences references() {
@@ -52,7 +54,9 @@ public final class CurrentEntries {
         references.addAll(volume, entry);
     }
 
-    public NoncurrentVersions noncurrent() {
+    public KeptIds keptIds() { return keptIds; }
+
+public NoncurrentVersions noncurrent() {
         return noncurrent;
     }
 
@@ -63,7 +67,7 @@ public final class CurrentEntries {
      * @throws io.moorage.node.store.command.Refusal LOCKED
      */
     public void checkReplaceable(VolumeState volume, byte[] key, String name, Entry old) {
-        VersioningState state = volume.versioning(key, context.format());
+        VersioningState state = keptIds.versioning(volume, key);
         if (old != null && old.hasLock() && !VersionRecords.keeps(state, old)) {
             ObjectLocks.checkRemovable(name, old, context.timeMs(), false);
         }
@@ -81,7 +85,7 @@ public final class CurrentEntries {
      * @param old the current entry, or null
      */
     public long growth(VolumeState volume, byte[] key, Entry old, long size) {
-        VersioningState state = volume.versioning(key, context.format());
+        VersioningState state = keptIds.versioning(volume, key);
         long freed = old == null || VersionRecords.keeps(state, old) ? 0 : old.getSize();
         if (state == VersioningState.VERSIONING_STATE_SUSPENDED) {
             Entry nullVersion = noncurrent.nullVersion(volume, key);
@@ -101,7 +105,7 @@ public final class CurrentEntries {
     }
 
     public EntryQuota entryQuota(VolumeState volume) {
-        return new EntryQuota(context, noncurrent, volume);
+        return new EntryQuota(context, noncurrent, keptIds, volume);
     }
 
     /**
@@ -130,13 +134,13 @@ public final class CurrentEntries {
         Entry next = now == null ? null : context.tree().adopt(volume, key, old, now, cause);
         Entry stored = store(volume, key, old, next, keepsReferences);
         boolean marker = now == null && stored != null;
-        publish(volume, key, old, now == null ? null : stored, marker ? cause.withDeleteMarker() : cause);
+        publish(volume, key, old, now == null ? null : stored, marker ? cause.withDeleteMarker(stored) : cause);
         return stored;
     }
 
     private Entry store(VolumeState volume, byte[] key, Entry old, Entry now, boolean keepsReferences) {
         context.clones().take(volume, key);
-        VersioningState state = volume.versioning(key, context.format());
+        VersioningState state = keptIds.versioning(volume, key);
         if (old != null) {
             retire(volume, key, old, VersionRecords.keeps(state, old), keepsReferences);
         }
@@ -150,7 +154,7 @@ public final class CurrentEntries {
         if (now != null) {
             Entry folded = context.pages()
                     .fold(volume, enabled && !context.keepsOriginals() ? withDefaultRetention(volume, now) : now);
-            Entry stored = VersionRecords.asCurrent(folded, enabled);
+            Entry stored = identify(volume, key, VersionRecords.asCurrent(folded, enabled));
             put(volume, key, stored);
             volume.addLock(stored.getLock());
             return stored;
@@ -161,9 +165,27 @@ public final class CurrentEntries {
         if (state == VersioningState.VERSIONING_STATE_UNVERSIONED) {
             return null;
         }
-        Entry marker = VersionRecords.deleteMarker(context, enabled);
+        Entry marker = identify(volume, key, keptIds.withOriginalTimes(volume, key, VersionRecords.deleteMarker(context, enabled)));
         noncurrent.add(volume, key, marker);
         return marker;
+    }
+
+    /** Gives the new version of a key its id, by the rules of {@link KeptIds}. All other versions are noncurrent by now. */
+    private Entry identify(VolumeState volume, byte[] key, Entry entry) {
+        String id = keptIds.of(volume, key);
+        if (id.isEmpty()) {
+            return entry.getVersioned() ? VersionRecords.withId(entry, keptIds.unusedId(volume, key, entry.getVersion())) : entry;
+        }
+        keptIds.forget();
+        Entry former = keptIds.displaced(volume, key, id);
+        if (former != null && keptIds.supersedes(entry, former)) {
+            volume.removeLock(former.getLock());
+            removeNoncurrent(volume, key, former);
+        } else if (former != null) {
+            noncurrent.remove(volume, key, former);
+            noncurrent.add(volume, key, VersionRecords.withId(former, keptIds.suffixedId(volume, key, former.getVersion(), id)));
+        }
+        return VersionRecords.withId(entry, id);
     }
 
     private Entry withDefaultRetention(VolumeState volume, Entry entry) {
@@ -217,7 +239,7 @@ public final class CurrentEntries {
 
     /** Replaces the current entry by nothing, before a newer entry or delete marker of another volume takes its place. */
     public void makeWay(VolumeState volume, byte[] key, Entry old) {
-        VersioningState state = volume.versioning(key, context.format());
+        VersioningState state = keptIds.versioning(volume, key);
         retire(volume, key, old, VersionRecords.keeps(state, old));
         if (state == VersioningState.VERSIONING_STATE_SUSPENDED) {
             Entry nullVersion = noncurrent.nullVersion(volume, key);
@@ -300,7 +322,8 @@ public final class CurrentEntries {
     /** Writes and counts the record of a current entry, and nothing else. */
     public void put(VolumeState volume, byte[] key, Entry entry) {
         context.transaction().put(Family.HEAD, Keys.entry(volume.id, key), entry.toByteArray());
-        count(volume, key, 1, entry.getSize());
+        volume.addId(entry);
+count(volume, key, 1, entry.getSize());
     }
 
     /**
@@ -317,7 +340,7 @@ public final class CurrentEntries {
             addHistory(volume, key, EntryRecords.currentSince(old), old);
         }
         if (versioned) {
-            noncurrent.add(volume, key, VersionRecords.asNoncurrent(context, old));
+            noncurrent.add(volume, key, VersionRecords.asNoncurrent(old, keptIds.replacedAtMs(volume, key)));
         }
         int holders = (pinned ? 1 : 0) + (versioned ? 1 : 0) + (keepsReferences ? 1 : 0);
         if (holders == 0) {

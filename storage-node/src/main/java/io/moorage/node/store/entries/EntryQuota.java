@@ -41,7 +41,8 @@ public final class EntryQuota {
 
     private final EntryContext context;
     private final NoncurrentVersions noncurrent;
-    private final VolumeState volume;
+    private final KeptIds keptIds;
+private final VolumeState volume;
     private final boolean applies;
 
     /** Those that are counted already. Only looked up. */
@@ -49,7 +50,8 @@ public final class EntryQuota {
 
     private long more;
 
-    EntryQuota(EntryContext context, NoncurrentVersions noncurrent, VolumeState volume) {
+    EntryQuota(EntryContext context, NoncurrentVersions noncurrent, KeptIds keptIds, VolumeState volume) {
+this.keptIds = keptIds;
         this.context = context;
         this.noncurrent = noncurrent;
         this.volume = volume;
@@ -135,7 +137,7 @@ public final class EntryQuota {
 
     /** Returns 0, or minus the number of records that go when the current entry of a key is replaced. */
     private int retired(byte[] key, @Nullable Entry old) {
-        VersioningState state = volume.versioning(key, context.format());
+        VersioningState state = keptIds.versioning(volume, key);
         boolean dropsNullVersion =
                 state == VersioningState.VERSIONING_STATE_SUSPENDED && noncurrent.nullVersion(volume, key) != null;
         return (old == null || VersionRecords.keeps(state, old) ? 0 : -1) + (dropsNullVersion ? -1 : 0);

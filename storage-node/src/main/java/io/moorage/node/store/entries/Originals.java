@@ -1,5 +1,8 @@
 package io.moorage.node.store.entries;
 
+import io.moorage.node.store.versions.ObjectLocks;
+import io.moorage.protocol.v1.ObjectLock;
+import io.moorage.protocol.VersionIds;
 import io.moorage.node.store.state.CommandContext;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;
@@ -24,21 +27,32 @@ public final class Originals {
                 && (command.getFence() != 0
                         || command.getPut().getPrecondition().hasOriginal()
                         || command.getCompose().getPrecondition().hasOriginal()
-                        || command.getMakeDirectory().getPrecondition().hasOriginal());
+                        || command.getMakeDirectory().getPrecondition().hasOriginal()
+ || (format >= StoreFormat.KEPT_IDS && (command.getCopy().getTarget().hasOriginal() || command.getCopyAsOf().getCopy().getTarget().hasOriginal())));
     }
 
     /** Gives a new entry the times of its original, if its command names one. */
     public static void keepTimes(CommandContext context, Precondition target, Entry.Builder entry) {
         Original original = target.getOriginal();
-        if (context.keepsOriginals() && original.getModifiedAtMs() > 0) {
-            entry.setModifiedAtMs(original.getModifiedAtMs())
-                    .setCreatedAtMs(
-                            original.getCreatedAtMs() > 0 ? original.getCreatedAtMs() : original.getModifiedAtMs());
-        }
+        if (context.keepsOriginals()) { copyTimes(original, entry); }
         if (target.getReproduces()) {
             markRestored(context, entry);
         } else if (target.hasOriginal() && context.format() >= StoreFormat.RESTORE_TIMES) {
             entry.setRestoredAtMs(original.getRestoredAtMs());
+        }
+    }
+
+    static void copyTimes(Original original, Entry.Builder entry) {
+        if (original.getModifiedAtMs() > 0) {
+            entry.setModifiedAtMs(original.getModifiedAtMs())
+                    .setCreatedAtMs(original.getCreatedAtMs() > 0 ? original.getCreatedAtMs() : original.getModifiedAtMs());
+        }
+    }
+
+    /** Refuses a retention that has ended with INVALID_ARGUMENT, unless it is that of an original. */
+    public static void checkRetention(CommandContext context, Precondition target, ObjectLock lock) {
+        if (!target.hasOriginal() || context.format() < StoreFormat.KEPT_IDS) {
+            ObjectLocks.checkFuture(lock.getMode(), lock.getRetainUntilMs(), context.timeMs());
         }
     }
 
@@ -49,9 +63,9 @@ public final class Originals {
         }
     }
 
-    /** Whether two entries agree in the fields that only a copy keeps. */
-    public static boolean haveSameTimesAndLock(Entry one, Entry other) {
-        return one.getModifiedAtMs() == other.getModifiedAtMs()
+    /** Whether two entries agree in the fields that only a copy keeps in a store format. */
+    public static boolean agree(Entry one, Entry other, int format) {
+        return (format < StoreFormat.KEPT_IDS || VersionIds.of(one).equals(VersionIds.of(other))) && one.getModifiedAtMs() == other.getModifiedAtMs()
                 && one.getCreatedAtMs() == other.getCreatedAtMs()
                 && one.getRestoredAtMs() == other.getRestoredAtMs()
                 && one.getLock().equals(other.getLock());

@@ -1,5 +1,7 @@
 package io.moorage.node.store.history;
 
+import io.moorage.protocol.format.StoreFormat;
+import io.moorage.node.store.entries.Originals;
 import com.dynatrace.hash4j.hashing.HashStream64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import io.moorage.node.kv.Family;
@@ -71,7 +73,7 @@ public final class HistoryReader {
                 retained,
                 state(query.getFromVersion()),
                 state(query.getToVersion()),
-                query.getExact());
+                (one, other) -> !query.getExact() || Originals.agree(one, other, StoreFormat.NEWEST));
         StateComparison.Page page = cheaperPage(comparison, query);
         DifferencePage.Builder result = DifferencePage.newBuilder().setNextStartAfter(page.next());
         page.keys().forEach(each -> result.addDifferences(describe(each)));

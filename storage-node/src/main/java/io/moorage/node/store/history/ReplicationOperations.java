@@ -101,7 +101,7 @@ public final class ReplicationOperations {
             HistoryContext context, VolumeState volume, String name, VersionSelector version) {
         byte[] key = KeyRules.any("key", name, context.hidden());
         Entry current = context.currentEntry(volume.id, key);
-        Entry selected = NoncurrentVersions.select(context.transaction(), volume.id, key, current, version);
+        Entry selected = new NoncurrentVersions(context).select(volume, key, current, version);
         if (selected == null) {
             // A repeated deletion succeeds, as at a primary.
             return version.hasVersion();

@@ -1,5 +1,6 @@
 package io.moorage.node.store.history;
 
+import java.util.function.BiPredicate;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
@@ -64,12 +65,12 @@ public final class StateComparison {
     private final UnaryOperator<Entry> flat;
     private final long from;
     private final long to;
-    private final boolean isExact;
+    private final BiPredicate<Entry, Entry> agree;
     private final boolean hasAdditionRecords;
 
     /**
      * @param flat returns an entry without {@code ExtentPages}
-     * @param isExact whether times and locks count too
+     * @param agree compares the fields that count besides content and metadata
      * @throws Refusal COMPACTED if one of the versions is not retained
      */
     StateComparison(
@@ -79,7 +80,7 @@ public final class StateComparison {
             RetainedStates retained,
             long from,
             long to,
-            boolean isExact) {
+            BiPredicate<Entry, Entry> agree) {
         for (long version : new long[] {from, to}) {
             if (version != PRESENT) {
                 retained.require(version);
@@ -90,7 +91,7 @@ public final class StateComparison {
         this.flat = flat;
         this.from = from;
         this.to = to;
-        this.isExact = isExact;
+        this.agree = agree;
         long older = Math.min(from, to);
         this.hasAdditionRecords = from == to || retained.tracksAdditionsOfAny(older, older + 1);
     }
@@ -223,7 +224,7 @@ public final class StateComparison {
         return history.valid() && Arrays.compareUnsigned(history.key(), target) < 0;
     }
 
-    /** Ignores versions, and usually times and locks, so that a restored entry equals its original. Joining extents keeps the version. */
+    /** Ignores versions, and usually ids, times and locks, so that a restored entry equals its original. Joining extents keeps the version. */
     private boolean isSame(Entry one, Entry other) {
         if (one == null || other == null) {
             return one == other;
@@ -233,7 +234,7 @@ public final class StateComparison {
                 && one.getContentType().equals(other.getContentType())
                 && one.getMetadataList().equals(other.getMetadataList())
                 && one.getAttributesList().equals(other.getAttributesList())
-                && (!isExact || Originals.haveSameTimesAndLock(one, other))
+                && agree.test(one, other)
                 && FileFields.isSame(one, other);
     }
 

@@ -71,7 +71,7 @@ public final class ComposeOperation {
         volume.checkQuota(old == null && !Keys.isHidden(key) ? 1 : 0, entries.growth(volume, key, old, size) - freed);
         entries.checkReplaceable(volume, key, compose.getKey(), old);
         context.tree().checkPlace(volume, compose.getKey(), old);
-        ObjectLocks.checkFuture(compose.getLock().getMode(), compose.getLock().getRetainUntilMs(), context.timeMs());
+        Originals.checkRetention(context, compose.getPrecondition(), compose.getLock());
         present.forEach((name, entry) -> entries.checkReplaceable(volume, Keys.utf8(name), name, entry));
 
         Entry.Builder entry = context.newEntry(EntryKind.ENTRY_KIND_FILE, old, size, compose.getContentType())

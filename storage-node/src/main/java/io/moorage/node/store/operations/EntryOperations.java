@@ -1,5 +1,6 @@
 package io.moorage.node.store.operations;
 
+import io.moorage.node.store.entries.EntryQuota;
 import com.google.common.collect.ImmutableRangeSet;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
@@ -63,7 +64,7 @@ public final class EntryOperations {
         entries.checkQuota(volume, key, old, size);
         entries.checkReplaceable(volume, key, put.getKey(), old);
         context.tree().checkPlace(volume, put.getKey(), old);
-        ObjectLocks.checkFuture(put.getLock().getMode(), put.getLock().getRetainUntilMs(), context.timeMs());
+        Originals.checkRetention(context, put.getPrecondition(), put.getLock());
 
         EntryChange.Builder change = EntryChange.newBuilder().setReplaced(old != null);
         if (put.getReturnPrevious() && old != null) {
@@ -217,7 +218,9 @@ public final class EntryOperations {
         Entry old = context.currentEntry(volume.id, key);
         Preconditions.check(delete.getPrecondition(), delete.getKey(), old);
         entries.checkReplaceable(volume, key, delete.getKey(), old);
-        if (!entries.entryQuota(volume).delete(key, old).fits()) {
+        EntryQuota quota = entries.entryQuota(volume).delete(key, old);
+if (entries.keptIds().isRequired(volume, key)) { quota.check(); }
+if (!quota.fits()) {
             // The key does not exist, and another marker would change nothing but the count.
             return EntryChange.getDefaultInstance();
         }

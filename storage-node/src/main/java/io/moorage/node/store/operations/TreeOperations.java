@@ -227,7 +227,7 @@ public final class TreeOperations {
         entries.checkQuota(volume, to, target, copied.getSize());
         entries.checkReplaceable(volume, to, copy.getTo(), target);
         context.tree().checkPlace(volume, copy.getTo(), target);
-        ObjectLocks.checkFuture(copy.getLock().getMode(), copy.getLock().getRetainUntilMs(), context.timeMs());
+        Originals.checkRetention(context, copy.getTarget(), copy.getLock());
         return TreeChange.newBuilder()
                 .setEntries(1)
                 .setEntry(EntryRecords.describe(copy.getTo(), store(volume, from, to, target, copied)))

@@ -1,5 +1,6 @@
 package io.moorage.node.store.operations;
 
+import io.moorage.node.store.versions.VersionRecords;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.entries.CurrentEntries;
@@ -132,14 +133,14 @@ public final class VersionOperations {
                                     + "; it was removed, or was never there");
         }
         if (found.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER) {
-            throw Refusal.invalid("version " + found.getVersion() + " of " + KeyRules.show(name)
+            throw Refusal.invalid("version " + VersionRecords.show(found) + " of " + KeyRules.show(name)
                     + " is a delete marker, which can only be removed");
         }
         return found;
     }
 
     private Entry select(VolumeState volume, byte[] key, Entry current, VersionSelector selector) {
-        return NoncurrentVersions.select(context.transaction(), volume.id, key, current, selector);
+        return entries.noncurrent().select(volume, key, current, selector);
     }
 
     private EntryChange amend(VolumeState volume, String name, byte[] key, Entry old, Entry amended) {

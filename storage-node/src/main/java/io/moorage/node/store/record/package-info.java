@@ -45,6 +45,8 @@
  * <tr><td>VERSIONS</td><td>volume, key, 0 (1 byte), ~version</td><td>{@code Entry}: a noncurrent version, or a delete
  *     marker</td></tr>
  * <tr><td></td><td>volume, key, 0 (1 byte), ~0</td><td>which of these versions is the null version; absent: none</td></tr>
+ * <tr><td></td><td>volume, key, 0 (1 byte), ~(hash of an id + 2<sup>63</sup>)</td><td>which of these versions keep an id with that hash,
+ *     see {@code VersionIndex}</td></tr>
  * <tr><td>HISTORY</td><td>volume, key, 0 (1 byte), ~version</td><td>version that replaced it, {@code Entry}: what the key held
  *     from one version to the other, for a pin or the history window</td></tr>
  * <tr><td></td><td>volume, key, 0 (1 byte), ~0</td><td>version that added the key, see {@code StateComparison}</td></tr>

@@ -200,7 +200,8 @@ final class NameRepair {
                 .setModifiedAtMs(change.getTimeMs())
                 .setLeaseId(change.getLeaseId());
         VersionRecords.assignId(entry, volume.getSpec().getVersioning() == VersioningState.VERSIONING_STATE_ENABLED);
-        certain.guess(
+if (!change.getVersionId().isEmpty()) { entry.setVersioned(true).setVersionId(change.getVersionId()); }
+certain.guess(
                 Family.HEAD,
                 key,
                 (entry.getKind() == EntryKind.ENTRY_KIND_DIRECTORY
@@ -214,7 +215,7 @@ final class NameRepair {
             long version = Keys.versionOf(key);
             byte[] current = store.get(Family.HEAD, Keys.entryOfVersion(key));
             if (version > horizon
-                    && VersionRecords.idOf(VersionRecords.entryOf(Family.VERSIONS, value)) != 0
+                    && VersionRecords.positionOf(VersionRecords.entryOf(Family.VERSIONS, value)) != 0
                     && (current == null || EntryRecords.parse(current).getVersion() > version)) {
                 certain.guess(Family.VERSIONS, key, value);
             }

@@ -179,7 +179,7 @@ public final class StateRepair {
         }
     }
 
-    /** Whether a record of HEAD, VERSIONS or HISTORY is counted, unlike the notes of clones and on null versions. */
+    /** Whether a record of HEAD, VERSIONS or HISTORY is counted, unlike the notes of clones and on versions. */
     static boolean isEntry(Family family, byte[] key) {
         return family == Family.HEAD ? key[Long.BYTES] != 0 : family == Family.HISTORY || VersionRecords.isVersion(key);
     }
@@ -198,6 +198,7 @@ public final class StateRepair {
             return isLost;
         }
         volume.addLock(entry.getLock());
+volume.addId(entry);
         if (family == Family.HEAD) {
             CurrentEntries.count(volume, Keys.keyBytesOfEntry(key), 1, entry.getSize());
         } else {

@@ -93,8 +93,8 @@ public final class KeptEntries {
             return Optional.empty();
         }
         if (family == Family.VERSIONS) {
-            return Optional.of(kept(
-                    Keys.keyOfEntry(head), VersionRecords.entryOf(family, value), "the noncurrent version " + since));
+            Entry version = VersionRecords.entryOf(family, value);
+return Optional.of(kept(Keys.keyOfEntry(head), version, "the noncurrent version " + VersionRecords.show(version)));
         }
         HistoryRecord earlier = HistoryRecord.parse(value);
         if (!earlier.wasCurrent(since) || !retained.includesAny(since, earlier.replacedAt())) {

@@ -1,5 +1,7 @@
 package io.moorage.node.store.state;
 
+import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.VersionIds;
 import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.ByteString;
 import io.moorage.node.store.command.Refusal;
@@ -68,6 +70,9 @@ public final class VolumeState {
 
     /** The latest end of any COMPLIANCE retention ever set in this volume: nobody can shorten it or delete its version. */
     public long complianceUntilMs;
+
+    /** The greatest number that was ever kept as the id of a version. */
+    public long greatestKeptId;
     /** Versions under legal hold. */
     public long legalHolds;
 
@@ -133,6 +138,7 @@ public final class VolumeState {
         noncurrentVersions = usage.getKeptVersions();
         noncurrentBytes = usage.getKeptBytes();
         complianceUntilMs = volume.getComplianceUntilMs();
+greatestKeptId = volume.getGreatestKeptId();
         legalHolds = volume.getLegalHolds();
         horizon = volume.hasHistoryHorizon() ? volume.getHistoryHorizon() : null;
         replication = volume.getReplication();
@@ -212,7 +218,7 @@ public final class VolumeState {
                         .setHiddenEntries(hiddenEntries)
                         .setKeptVersions(noncurrentVersions)
                         .setKeptBytes(noncurrentBytes))
-                .setComplianceUntilMs(complianceUntilMs)
+                .setComplianceUntilMs(complianceUntilMs).setGreatestKeptId(greatestKeptId)
                 .setLegalHolds(legalHolds)
                 .setSharedInline(sharedInline)
                 .setFormRevision(formRevision)
@@ -380,6 +386,11 @@ public final class VolumeState {
             legalHolds++;
             dirty = true;
         }
+    }
+
+    /** Notes the id of a version that the volume gets. The caller marks the volume as dirty. */
+    public void addId(Entry entry) {
+        greatestKeptId = Math.max(greatestKeptId, VersionIds.position(entry.getVersionId()));
     }
 
     /** Uncounts the lock of a version that gets another one. */

@@ -1,5 +1,9 @@
 package io.moorage.node.store.versions;
 
+import io.moorage.protocol.format.StoreFormat;
+import java.util.function.Consumer;
+import java.util.SortedSet;
+import io.moorage.protocol.VersionIds;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
@@ -38,7 +42,9 @@ public final class NoncurrentVersions {
                             Keys.nullVersion(volume.id, key),
                             ByteBuffer.allocate(8).putLong(entry.getVersion()).array());
         }
-        volume.noncurrentVersions++;
+        editIndex(volume, key, entry, positions -> positions.add(entry.getVersion()));
+volume.addId(entry);
+volume.noncurrentVersions++;
         volume.noncurrentBytes += entry.getSize();
         volume.dirty = true;
     }
@@ -55,9 +61,22 @@ public final class NoncurrentVersions {
         if (!entry.getVersioned()) {
             context.transaction().delete(Family.VERSIONS, Keys.nullVersion(volume.id, key));
         }
-        volume.noncurrentVersions--;
+        editIndex(volume, key, entry, positions -> positions.remove(entry.getVersion()));
+volume.noncurrentVersions--;
         volume.noncurrentBytes -= entry.getSize();
         volume.dirty = true;
+    }
+
+    private void editIndex(VolumeState volume, byte[] key, Entry entry, Consumer<SortedSet<Long>> change) {
+        if (!entry.getVersionId().isEmpty()) {
+            VersionIndex.edit(context.transaction(), VersionIndex.recordKey(volume.id, key, entry.getVersionId()), change, (record, value) -> {
+                if (value == null) {
+                    context.transaction().delete(Family.VERSIONS, record);
+                } else {
+                    context.transaction().put(Family.VERSIONS, record, value);
+                }
+            });
+        }
     }
 
     public Entry nullVersion(VolumeState volume, byte[] key) {
@@ -71,12 +90,18 @@ public final class NoncurrentVersions {
     /** Whether a key without a current entry gets one if this version is removed. */
     public boolean isRevivedWithout(VolumeState volume, byte[] key, Entry removed) {
         try (Cursor cursor = context.transaction()
-                .range(Family.VERSIONS, Keys.version(volume.id, key, -1L), Keys.nullVersion(volume.id, key))) {
+                .range(Family.VERSIONS, Keys.version(volume.id, key, Long.MAX_VALUE), Keys.nullVersion(volume.id, key))) {
             if (cursor.valid() && EntryRecords.parse(cursor.value()).getVersion() == removed.getVersion()) {
                 cursor.next();
             }
             return cursor.valid() && EntryRecords.parse(cursor.value()).getKind() != EntryKind.ENTRY_KIND_DELETE_MARKER;
         }
+    }
+
+    /** Like the other {@code select}, for the present command. Replicas of earlier store formats cannot read the selector's id. */
+    public Entry select(VolumeState volume, byte[] key, Entry current, VersionSelector selector) {
+        VersionSelector known = context.format() >= StoreFormat.KEPT_IDS ? selector : selector.toBuilder().clearId().build();
+        return select(context.transaction(), volume.id, key, current, known);
     }
 
     /**
@@ -86,21 +111,38 @@ public final class NoncurrentVersions {
      */
     public static Entry select(
             KeyValueReader reader, long volume, byte[] key, Entry current, VersionSelector selector) {
-        return switch (selector.getWhichCase()) {
+        if (selector.hasId() && !selector.getId().equals(VersionIds.NULL)) {
+            return current != null && VersionIds.selects(selector, current) ? current : withId(reader, volume, key, selector.getId());
+        }
+        return switch (selector.hasId() ? VersionSelector.WhichCase.NULL_VERSION : selector.getWhichCase()) {
             case VERSION ->
                 current != null && current.getVersion() == selector.getVersion()
                         ? current
                         : get(reader, volume, key, selector.getVersion());
             case NULL_VERSION ->
                 current != null && !current.getVersioned() ? current : nullVersion(reader, volume, key);
-            case ID -> null;
+            
             case WHICH_NOT_SET -> current;
         };
     }
 
+    private static Entry withId(KeyValueReader reader, long volume, byte[] key, String id) {
+        Entry atPosition = get(reader, volume, key, VersionIds.position(id));
+        if (atPosition != null && VersionIds.of(atPosition).equals(id)) {
+            return atPosition;
+        }
+        for (long position : VersionIndex.positions(reader, VersionIndex.recordKey(volume, key, id))) {
+            Entry indexed = get(reader, volume, key, position);
+            if (indexed != null && indexed.getVersionId().equals(id)) {
+                return indexed;
+            }
+        }
+        return null;
+    }
+
     private static Entry get(KeyValueReader reader, long volume, byte[] key, long version) {
-        // The record of version 0 is the note on the null version.
-        byte[] record = version == 0 ? null : reader.get(Family.VERSIONS, Keys.version(volume, key, version));
+        // The other records are notes.
+byte[] record = version <= 0 ? null : reader.get(Family.VERSIONS, Keys.version(volume, key, version));
         return record == null ? null : EntryRecords.parse(record);
     }
 
@@ -118,7 +160,7 @@ public final class NoncurrentVersions {
     /** Returns the newest noncurrent version or delete marker, or null. */
     static Entry newest(KeyValueReader reader, long volume, byte[] key) {
         try (Cursor cursor =
-                reader.range(Family.VERSIONS, Keys.version(volume, key, -1L), Keys.nullVersion(volume, key))) {
+                reader.range(Family.VERSIONS, Keys.version(volume, key, Long.MAX_VALUE), Keys.nullVersion(volume, key))) {
             return cursor.valid() ? EntryRecords.parse(cursor.value()) : null;
         }
     }

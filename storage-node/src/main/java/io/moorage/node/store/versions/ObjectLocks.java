@@ -61,8 +61,7 @@ public final class ObjectLocks {
                 throw Refusal.because(
                         governance
                                 ? RefusalReason.REFUSAL_REASON_GOVERNANCE_RETENTION
-                                : RefusalReason.REFUSAL_REASON_COMPLIANCE_RETENTION,
-                        entry.getVersion(),
+                                : RefusalReason.REFUSAL_REASON_COMPLIANCE_RETENTION, VersionRecords.show(entry),
                         KeyRules.show(key),
                         lock.getRetainUntilMs());
             }
@@ -81,8 +80,7 @@ public final class ObjectLocks {
         boolean bypassed = lock.getMode() == RetentionMode.RETENTION_MODE_GOVERNANCE && bypassGovernance;
         if (isRetained(lock, nowMs) && weaker && !bypassed) {
             throw Refusal.because(
-                    RefusalReason.REFUSAL_REASON_WEAKER_RETENTION,
-                    entry.getVersion(),
+                    RefusalReason.REFUSAL_REASON_WEAKER_RETENTION, VersionRecords.show(entry),
                     KeyRules.show(key),
                     lock.getRetainUntilMs());
         }
@@ -95,12 +93,24 @@ public final class ObjectLocks {
         }
     }
 
+    /** Whether a legal hold or a retention is in force. */
+    public static boolean isProtected(ObjectLock lock, long nowMs) {
+        return lock.getLegalHold() || isRetained(lock, nowMs);
+    }
+
+    /** Whether a lock forbids all that a former one forbids now. */
+    public static boolean covers(ObjectLock next, ObjectLock former, long nowMs) {
+        boolean isAsStrict = next.getMode() == former.getMode() || next.getMode() == RetentionMode.RETENTION_MODE_COMPLIANCE;
+        return (next.getLegalHold() || !former.getLegalHold())
+                && (!isRetained(former, nowMs) || (isAsStrict && next.getRetainUntilMs() >= former.getRetainUntilMs()));
+    }
+
     private static boolean isRetained(ObjectLock lock, long nowMs) {
         return lock.getMode() != RetentionMode.RETENTION_MODE_UNSPECIFIED && lock.getRetainUntilMs() > nowMs;
     }
 
     private static Refusal locked(String key, Entry entry, String why) {
         return Refusal.of(
-                ErrorCode.ERROR_CODE_LOCKED, "version " + entry.getVersion() + " of " + KeyRules.show(key) + " " + why);
+                ErrorCode.ERROR_CODE_LOCKED, "version " + VersionRecords.show(entry) + " of " + KeyRules.show(key) + " " + why);
     }
 }

@@ -125,6 +125,9 @@ public final class VersionReader {
             latest = false;
             current.next();
         }
+        if (isOf(noncurrent, at) && VersionIndex.isRecord(noncurrent.key())) {
+            noncurrent.seek(Keys.version(volume, Keys.keyBytesOfEntry(at), Long.MAX_VALUE));
+        }
         if (isOf(noncurrent, at) && before != Long.MAX_VALUE && Keys.versionOf(noncurrent.key()) >= before) {
             latest = false;
             noncurrent.seek(Keys.version(volume, Keys.keyBytesOfEntry(at), before - 1));

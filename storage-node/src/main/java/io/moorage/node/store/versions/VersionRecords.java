@@ -1,5 +1,6 @@
 package io.moorage.node.store.versions;
 
+import io.moorage.protocol.VersionIds;
 import com.google.common.primitives.Longs;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
@@ -17,22 +18,37 @@ import org.jspecify.annotations.Nullable;
 /**
  * The one definition of how S3 versions are stored: the id and times that an entry gets, and the records of the family VERSIONS.
  *
- * <p>The id of a version is the version of its entry. An entry that is not marked as versioned is its key's <em>null version</em>, whose id
- * is 0. A noncurrent version is stored under its key and its entry's version. The record under the version 0 is a note, which says which of
- * them is the null version.
+ * <p>The id of a version is the version of its entry, which is its log position, unless the entry names another id. An entry that is not
+ * marked as versioned is its key's <em>null version</em>. A noncurrent version is stored under its key and its position. The other records
+ * are notes: the one under the position 0 says which of them is the null version, and those before the versions are the {@link VersionIndex}.
  */
 @NullMarked
 public final class VersionRecords {
     private VersionRecords() {}
 
-    /** Returns the id of a version; 0 for the null version. */
-    public static long idOf(Entry entry) {
+    /** Returns how a message names a version: by its id, and the null version by its position. */
+    public static String show(Entry entry) {
+        return entry.getVersionId().isEmpty() ? Long.toString(entry.getVersion()) : entry.getVersionId();
+    }
+
+    /** Returns the position of a version; 0 for the null version. */
+    public static long positionOf(Entry entry) {
         return entry.getVersioned() ? entry.getVersion() : 0;
     }
 
     /** Makes an entry a version with an id of its own if versioning is enabled, and otherwise the null version. */
     public static Entry.Builder assignId(Entry.Builder entry, boolean enabled) {
-        return entry.setVersioned(enabled);
+        return entry.setVersioned(enabled).clearVersionId();
+    }
+
+    /** Returns a version with another id than its position, or as the null version; unchanged for an empty id. */
+    public static Entry withId(Entry entry, String id) {
+        if (id.isEmpty()) {
+            return entry;
+        }
+        return id.equals(VersionIds.NULL)
+                ? assignId(entry.toBuilder(), false).build()
+                : entry.toBuilder().setVersioned(true).setVersionId(id).build();
     }
 
     /** Whether the current entry becomes a noncurrent version when it is replaced or deleted. */
@@ -41,9 +57,9 @@ public final class VersionRecords {
                 || (state == VersioningState.VERSIONING_STATE_SUSPENDED && current.getVersioned());
     }
 
-    /** Returns an entry as it is stored when it is written as the current one. */
+    /** Returns an entry as it is stored when it is written as the current one. It loses the id of the entry that it was made from. */
     public static Entry asCurrent(Entry entry, boolean enabled) {
-        return entry.getVersioned() == enabled && entry.getCurrentSince() == 0 && entry.getReplacedAtMs() == 0
+        return entry.getVersioned() == enabled && entry.getVersionId().isEmpty() && entry.getCurrentSince() == 0 && entry.getReplacedAtMs() == 0
                 ? entry
                 : assignId(entry.toBuilder(), enabled)
                         .clearCurrentSince()
@@ -51,12 +67,12 @@ public final class VersionRecords {
                         .build();
     }
 
-    /** Returns the current entry as it is stored when the present command replaces it. */
-    public static Entry asNoncurrent(CommandContext context, Entry current) {
+    /** Returns the current entry as it is stored when it is replaced. */
+    public static Entry asNoncurrent(Entry current, long replacedAtMs) {
         return current.toBuilder()
                 .clearCurrentSince()
                 .clearLeaseId()
-                .setReplacedAtMs(context.timeMs())
+                .setReplacedAtMs(replacedAtMs)
                 .build();
     }
 
@@ -74,14 +90,14 @@ public final class VersionRecords {
                 .build();
     }
 
-    /** Returns the key in VERSIONS of the version with an id, or of the note for the id 0. */
-    public static byte[] recordKey(long volume, byte[] key, long id) {
-        return Keys.version(volume, key, id);
+    /** Returns the key in VERSIONS of the version at a position, or of the note on the null version for 0. */
+    public static byte[] recordKey(long volume, byte[] key, long position) {
+        return Keys.version(volume, key, position);
     }
 
     /** Whether the record under this key of VERSIONS holds a version, and not a note. */
     public static boolean isVersion(byte[] recordKey) {
-        return Keys.versionOf(recordKey) != 0;
+        return Keys.versionOf(recordKey) > 0;
     }
 
     /** Returns the entry in a record of HEAD, VERSIONS or HISTORY. */
@@ -96,17 +112,25 @@ public final class VersionRecords {
                 : entry.toByteArray();
     }
 
-    /** Makes the note on the null version agree with one salvaged record of VERSIONS. The writer deletes a record whose value is null. */
+    /** Makes the notes agree with one salvaged record of VERSIONS. The writer deletes a record whose value is null. */
     public static void repairNote(
             KeyValueReader store, byte[] recordKey, byte[] value, BiConsumer<byte[], byte @Nullable []> writer) {
         long volume = Keys.volumeOf(recordKey);
         byte[] key = Keys.keyBytesOfEntry(Keys.entryOfVersion(recordKey));
-        if (!isVersion(recordKey)) {
+        if (VersionIndex.isRecord(recordKey)) {
+            VersionIndex.edit(store, recordKey,
+                    positions -> positions.removeIf(position -> store.get(Family.VERSIONS, recordKey(volume, key, position)) == null), writer);
+        } else if (!isVersion(recordKey)) {
             if (store.get(Family.VERSIONS, recordKey(volume, key, Longs.fromByteArray(value))) == null) {
                 writer.accept(recordKey, null);
             }
-        } else if (!EntryRecords.parse(value).getVersioned()) {
-            writer.accept(Keys.nullVersion(volume, key), Longs.toByteArray(Keys.versionOf(recordKey)));
+        } else {
+            Entry entry = EntryRecords.parse(value);
+            if (!entry.getVersioned()) {
+                writer.accept(Keys.nullVersion(volume, key), Longs.toByteArray(entry.getVersion()));
+            } else if (!entry.getVersionId().isEmpty()) {
+                VersionIndex.edit(store, VersionIndex.recordKey(volume, key, entry.getVersionId()), positions -> positions.add(entry.getVersion()), writer);
+            }
         }
     }
 }

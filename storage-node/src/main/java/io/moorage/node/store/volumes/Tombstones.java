@@ -89,7 +89,7 @@ public final class Tombstones {
         } else if (volume.noncurrentVersions > 0) {
             removeRecords(volume, Family.VERSIONS);
         } else if (volume.historyEntries == 0) {
-            // Values that the change feed kept, and the last note of a null version.
+            // Values that the change feed kept, and the last notes on versions.
             context.transaction().deleteRange(Family.DATA, Keys.from(volume.id), Keys.to(volume.id));
             context.transaction().deleteRange(Family.VERSIONS, Keys.from(volume.id), Keys.to(volume.id));
             volume.tombstone = Tombstone.newBuilder().setPurged(true).build();

@@ -139,7 +139,7 @@ public final class TreeMove {
     /** Returns the next record and moves its cursor past it; null if there is none. */
     private Item next(VolumeState volume, Cursor current, Cursor noncurrent) {
         while (noncurrent.valid() && !VersionRecords.isVersion(noncurrent.key())) {
-            // Only notes which version is the null version.
+            // The target writes its own notes.
             noncurrent.next();
         }
         boolean isNoncurrent = noncurrent.valid()
