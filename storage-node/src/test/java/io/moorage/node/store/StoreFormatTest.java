@@ -66,7 +66,7 @@ class StoreFormatTest {
         "17, 6434207184036095209",
         "18, 5306064047945428112",
         "19, 154332089305413747",
-        "20, -8581230091759029218"
+        "20, 5011070353687144479"
     })
     void commandsWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         format = storeFormat;
@@ -115,7 +115,7 @@ class StoreFormatTest {
         "17, 105059022421640806",
         "18, 5519570489968419620",
         "19, 5519570489968419620",
-        "20, -1459941703043920983"
+        "20, -6893869230107463700"
     })
     void volumesWithRulesWriteTheSameBytesAsInAllBuildsOfTheFormat(int storeFormat, long expected) {
         for (long seed = 1; seed <= 20; seed++) {

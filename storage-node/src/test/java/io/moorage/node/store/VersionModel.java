@@ -29,17 +29,19 @@ import java.util.TreeMap;
 final class VersionModel {
     /** @param content null: a delete marker */
     record Version(
-            long version, String content, boolean versioned, TreeMap<String, String> attributes, ObjectLock lock) {
+            long version, String content, String id, TreeMap<String, String> attributes, ObjectLock lock) {
+boolean versioned() { return !id.equals("null"); }
+
         boolean marker() {
             return content == null;
         }
 
         Version with(TreeMap<String, String> changed) {
-            return new Version(version, content, versioned, changed, lock);
+            return new Version(version, content, id, changed, lock);
         }
 
         Version with(ObjectLock changed) {
-            return new Version(version, content, versioned, attributes, changed);
+            return new Version(version, content, id, attributes, changed);
         }
     }
 
@@ -51,6 +53,9 @@ final class VersionModel {
     private final Map<String, Long> pins = new TreeMap<>();
     private final Map<Long, TreeMap<String, Version>> pinned = new TreeMap<>();
     private long timeMs;
+
+    /** The id that the present command gives its key; "" = none. */
+    private String keptId = "";
 
     /** @param format of the store */
     VersionModel(int format) {
@@ -84,6 +89,12 @@ final class VersionModel {
     /** Returns the error that the store must give, or null. */
     ErrorCode apply(Command command, long version, long groupTimeMs) {
         timeMs = groupTimeMs;
+VersionedCommands.Target target = VersionedCommands.Target.of(command);
+keptId = format < StoreFormat.KEPT_IDS ? "" : target.id();
+if (!keptId.isEmpty() && !keptId.equals("null")) {
+if (ownState(target.key()) == VersioningState.VERSIONING_STATE_UNVERSIONED) { return ErrorCode.ERROR_CODE_INVALID_ARGUMENT; }
+if (withId(target.key(), keptId) != null) { return ErrorCode.ERROR_CODE_ALREADY_EXISTS; }
+}
         return switch (command.getOperationCase()) {
             case PUT ->
                 write(
@@ -111,7 +122,7 @@ final class VersionModel {
                 Version old = current(command.getMakeDirectory().getKey());
                 TreeMap<String, String> attributes =
                         attributes(command.getMakeDirectory().getAttributesList());
-                yield old != null && old.attributes.equals(attributes)
+                yield old != null && old.attributes.equals(attributes) && keptId.isEmpty()
                         ? null
                         : write(command.getMakeDirectory().getKey(), "", attributes, version);
             }
@@ -147,8 +158,7 @@ final class VersionModel {
             return ErrorCode.ERROR_CODE_LOCKED;
         }
         makeRoom(key);
-        boolean enabled = state(key) == VersioningState.VERSIONING_STATE_ENABLED;
-        chain(key).add(0, new Version(version, content, enabled, attributes, ObjectLock.getDefaultInstance()));
+        chain(key).add(0, new Version(version, content, newId(key, version), attributes, ObjectLock.getDefaultInstance()));
         return null;
     }
 
@@ -158,8 +168,7 @@ final class VersionModel {
         }
         makeRoom(key);
         if (state(key) != VersioningState.VERSIONING_STATE_UNVERSIONED) {
-            boolean enabled = state(key) == VersioningState.VERSIONING_STATE_ENABLED;
-            chain(key).add(0, new Version(version, null, enabled, new TreeMap<>(), ObjectLock.getDefaultInstance()));
+            chain(key).add(0, new Version(version, null, newId(key, version), new TreeMap<>(), ObjectLock.getDefaultInstance()));
         }
         tidy(key);
         return null;
@@ -324,7 +333,8 @@ final class VersionModel {
     }
 
     private Version select(String key, VersionSelector selector) {
-        return switch (selector.getWhichCase()) {
+        if (selector.hasId()) { return withId(key, selector.getId()); }
+return switch (selector.getWhichCase()) {
             
             case VERSION ->
                 chains.getOrDefault(key, List.of()).stream()
@@ -336,9 +346,20 @@ final class VersionModel {
         };
     }
 
-    private Version nullVersion(String key) {
+    private Version withId(String key, String id) {
+return chains.getOrDefault(key, List.of()).stream().filter(v -> v.id.equals(id)).findFirst().orElse(null);
+}
+
+private String newId(String key, long version) {
+if (state(key) != VersioningState.VERSIONING_STATE_ENABLED) { return "null"; }
+String id = keptId.isEmpty() ? Long.toString(version) : keptId;
+for (int suffix = 1; withId(key, id) != null; suffix++) { id = version + "-" + suffix; }
+return id;
+}
+
+private Version nullVersion(String key) {
         return chains.getOrDefault(key, List.of()).stream()
-                .filter(v -> !v.versioned)
+                .filter(v -> !v.versioned())
                 .findFirst()
                 .orElse(null);
     }
@@ -369,7 +390,13 @@ final class VersionModel {
                 && version.lock.getRetainUntilMs() > timeMs;
     }
 
-    private VersioningState state(String key) {
+    /** Returns the state by which the present command changes a key. */
+private VersioningState state(String key) {
+if (keptId.isEmpty() || ownState(key) == VersioningState.VERSIONING_STATE_UNVERSIONED) { return ownState(key); }
+return keptId.equals("null") ? VersioningState.VERSIONING_STATE_SUSPENDED : VersioningState.VERSIONING_STATE_ENABLED;
+}
+
+private VersioningState ownState(String key) {
         String scope = format < StoreFormat.BUCKET_VOLUMES
                 ? key.substring(0, key.indexOf('/') + 1)
                 : KeyRules.isHidden(key) ? "hidden" : "";

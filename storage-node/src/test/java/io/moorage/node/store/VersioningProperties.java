@@ -1,5 +1,7 @@
 package io.moorage.node.store;
 
+import io.moorage.node.kv.Family;
+import io.moorage.protocol.VersionIds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.node.kv.CachedKeyValueStore;
@@ -42,7 +44,8 @@ class VersioningProperties {
     void resultsAndContentsEqualTheModels(
             @ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed,
             @ForAll @IntRange(min = 2, max = StoreFormat.NEWEST) int format) {
-        GroupStore store = new GroupStore(StoreFormatTest.emptyStore(format));
+        MemoryKeyValueStore records = StoreFormatTest.emptyStore(format);
+GroupStore store = new GroupStore(records);
         store.apply(1, 0, VersionedCommands.createVolume());
         VersionModel model = new VersionModel(format);
         VersionedCommands commands = new VersionedCommands(seed, format);
@@ -66,9 +69,15 @@ class VersioningProperties {
             }
         }
         checkNothingIsLeft(store, format, model);
+assertThat(GroupStoreProperties.dump(records).get(Family.VERSIONS)).isEmpty();
     }
 
-    @Property(tries = 60, seed = "1")
+    @Property(tries = 400, seed = "1")
+void keptIdsEqualTheModels(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
+resultsAndContentsEqualTheModels(seed, StoreFormat.KEPT_IDS);
+}
+
+@Property(tries = 60, seed = "1")
     void replicasHoldTheSameBytesAfterCrashes(
             @ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed,
             @ForAll @IntRange(min = 2, max = StoreFormat.NEWEST) int format) {
@@ -259,7 +268,8 @@ class VersioningProperties {
                                             true)
                                     .orElseThrow(),
                             version);
-                    if (!version.versioned()) {
+                    check(view, view.version(VOLUME, name, VersionIds.selector(version.id()), true).orElseThrow(), version);
+if (!version.versioned()) {
                         VersionSelector none = VersionSelector.newBuilder()
                                 .setNullVersion(true)
                                 .build();
@@ -274,6 +284,7 @@ class VersioningProperties {
 
     private static void check(StoreView view, Entry entry, VersionModel.Version expected) {
         assertThat(entry.getVersion()).isEqualTo(expected.version());
+assertThat(VersionIds.of(entry)).isEqualTo(expected.id());
         assertThat(entry.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER).isEqualTo(expected.marker());
         TreeMap<String, String> attributes = new TreeMap<>();
         entry.getAttributesList().forEach(item -> attributes.put(item.getName(), item.getValue()));

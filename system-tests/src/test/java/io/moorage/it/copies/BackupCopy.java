@@ -110,7 +110,7 @@ final class BackupCopy implements CopyKind {
     /** A restore notes its time, so that no expiry rule deletes the file at once. */
     @Override
     public Entry.Builder withoutExceptions(Entry.Builder entry) {
-        return entry.clearRestoredAtMs();
+        return entry.clearRestoredAtMs().clearVersionId();
     }
 
     @Override

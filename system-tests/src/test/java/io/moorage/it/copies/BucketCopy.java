@@ -158,7 +158,7 @@ final class BucketCopy implements CopyKind {
         return entry.clearCreatedAtMs()
                 .clearModifiedAtMs()
                 .clearLock()
-                .clearVersioned()
+                .clearVersioned().clearVersionId()
                 .setPosix(PosixFields.newBuilder().setMode(FileModes.type(all.getPosix())))
                 .setContentType(all.getContentType().replace("application/octet-stream", ""))
                 .clearDigests()

@@ -1,5 +1,6 @@
 package io.moorage.it.copies;
 
+import io.moorage.protocol.VersionIds;
 import com.google.common.hash.Hashing;
 import io.moorage.backup.replication.ReplicationSender;
 import io.moorage.backup.replication.ReplicationSender.SendPolicy;
@@ -237,14 +238,14 @@ final class CopyScene {
     }
 
     /**
-     * Returns all entries, and adds the hash of each entry's bytes to its digests. It clears only version numbers, inode numbers, change
+     * Returns all entries, and adds the hash of each entry's bytes to its digests. It spells out version ids, and clears only version numbers, inode numbers, change
      * times and the places of the bytes, so a new field of entries is compared by default.
      */
     static Map<String, Entry> read(VolumeStore volume) throws IOException {
         Map<String, Entry> entries = new TreeMap<>();
         for (Entry listed : listAll(volume)) {
             Entry.Builder entry = listed.toBuilder()
-                    .clearVersion()
+                    .setVersionId(VersionIds.of(listed)).clearVersion()
                     .clearCurrentSince()
                     .clearImplied()
                     .clearExtents()

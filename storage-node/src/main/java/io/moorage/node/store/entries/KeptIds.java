@@ -186,16 +186,17 @@ return timed.build();
 
     /**
      * Whether an entry is a former one that has arrived again. The other site must not be able to lift a lock, or to exchange locked bytes.
-     * So a protected version is superseded only by one with the same extents, and a lock that is no weaker.
+     * So a protected version is superseded only by one with the same extents, and a lock that is no weaker. The id "null" says nothing
+     * about the content, so the null version needs the same extents too.
      */
     boolean supersedes(Entry next, Entry former) {
+        boolean needsSameExtents = !former.getVersioned() || ObjectLocks.isProtected(former.getLock(), context.timeMs());
         return next.getKind() == former.getKind()
                 && next.getModifiedAtMs() == former.getModifiedAtMs()
                 && next.getSize() == former.getSize()
                 && next.getDigestsList().equals(former.getDigestsList())
                 && next.getMetadataList().equals(former.getMetadataList())
-                && (!ObjectLocks.isProtected(former.getLock(), context.timeMs())
-                        || (next.getExtentsList().equals(former.getExtentsList())
-                                && ObjectLocks.covers(next.getLock(), former.getLock(), context.timeMs())));
+                && (!needsSameExtents || next.getExtentsList().equals(former.getExtentsList()))
+                && ObjectLocks.covers(next.getLock(), former.getLock(), context.timeMs());
     }
 }

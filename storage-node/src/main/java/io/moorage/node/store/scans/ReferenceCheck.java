@@ -1,5 +1,7 @@
 package io.moorage.node.store.scans;
 
+import io.moorage.node.store.versions.VersionReader;
+import io.moorage.protocol.VersionIds;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
@@ -210,7 +212,7 @@ public final class ReferenceCheck {
             }
         });
         forEachLent(id -> counts.computeIfPresent(id, (each, count) -> count - 1));
-        forEachReference((family, entry) -> {}, extent -> {
+        forEachReference((family, record, entry) -> {}, extent -> {
             ExtentId id = new ExtentId(extent.getIdHigh(), extent.getIdLow());
             if (!extent.getHole() && partOf(id, passes) == pass) {
                 Integer left = counts.computeIfPresent(id, (each, count) -> count - 1);
@@ -270,18 +272,26 @@ public final class ReferenceCheck {
         return (int) Long.remainderUnsigned(id.high ^ id.low, parts);
     }
 
-    private void countEntry(Family family, Entry entry) {
+    private void countEntry(Family family, byte[] record, Entry entry) {
         if (family == Family.HEAD) {
             result.setEntries(result.getEntries() + 1);
             logicalBytes += entry.getSize();
         } else if (family == Family.VERSIONS) {
             result.setVersions(result.getVersions() + 1);
+checkIndexed(record, entry);
         } else {
             result.setHistory(result.getHistory() + 1);
         }
     }
 
-    private void checkBytes(Extent extent) {
+    private void checkIndexed(byte[] record, Entry version) {
+String id = version.getVersionId();
+if (!id.isEmpty() && new VersionReader(reader, volume.getId()).find(Keys.keyBytesOfEntry(Keys.entryOfVersion(record)), VersionIds.selector(id)).isEmpty()) {
+fault("the version at position %d is not found by its id %s", version.getVersion(), id);
+}
+}
+
+private void checkBytes(Extent extent) {
         if (!extent.getInline()) {
             return;
         }
@@ -331,9 +341,9 @@ public final class ReferenceCheck {
     }
 
     /** Visits the extents of all entries and {@link ExtentPages}. It finds a shared page by its record, so that it visits each page once. */
-    private void forEachReference(BiConsumer<Family, Entry> entries, Consumer<Extent> visitor) {
+    private void forEachReference(RecordVisitor entries, Consumer<Extent> visitor) {
         forEachRecord((family, record, entry) -> {
-            entries.accept(family, entry);
+            entries.accept(family, record, entry);
             visit(entry.getExtentsList(), visitor);
         });
         if (volume.getSharedInline() == 0) {
