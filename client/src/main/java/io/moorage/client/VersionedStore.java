@@ -164,7 +164,8 @@ public interface VersionedStore {
      *     the last
      * @param versionIdMarker the id of the version that {@code versionMarker} stands for, which may be deleted by now; "" = none
      */
-    record VersionListing(String prefix, String delimiter, String keyMarker, long versionMarker, int limit, String versionIdMarker) {
+    record VersionListing(
+            String prefix, String delimiter, String keyMarker, long versionMarker, int limit, String versionIdMarker) {
         public VersionListing(String prefix, String delimiter, String keyMarker, long versionMarker, int limit) {
             this(prefix, delimiter, keyMarker, versionMarker, limit, "");
         }

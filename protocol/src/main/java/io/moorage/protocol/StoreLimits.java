@@ -52,6 +52,9 @@ public final class StoreLimits {
     /** Names the attribute with the access control list of an S3 object. */
     public static final String ACL_ATTRIBUTE = "s3.acl";
 
+    /** Attributes with this prefix hold digests of the content. */
+    public static final String DIGEST_ATTRIBUTE_PREFIX = "digest.";
+
     public static final int MAX_CONTENT_TYPE_BYTES = 255;
     public static final int MAX_DIGESTS = 8;
 

@@ -1,7 +1,7 @@
 package io.moorage.protocol;
 
-import io.moorage.protocol.v1.Change;
 import com.google.common.primitives.Longs;
+import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.VersionSelector;
 import java.util.regex.Pattern;
@@ -17,8 +17,7 @@ public final class VersionIds {
      * Our own ids are numbers, rarely with a suffix. Those of other stores are long: MinIO's have 36 characters, and Amazon allows 1024
      * that are safe in a URL. Its older ids also have + and /.
      */
-    private static final Pattern VALID =
-            Pattern.compile("null|[0-9]{1,19}(-[0-9]{1,9})?|[A-Za-z0-9._~+/=:-]{16,1024}");
+    private static final Pattern VALID = Pattern.compile("null|[0-9]{1,19}(-[0-9]{1,9})?|[A-Za-z0-9._~+/=:-]{16,1024}");
 
     private VersionIds() {}
 
@@ -57,7 +56,10 @@ public final class VersionIds {
     public static VersionSelector selector(String id) {
         return id.equals(NULL)
                 ? VersionSelector.newBuilder().setNullVersion(true).build()
-                : VersionSelector.newBuilder().setId(id).setVersion(position(id)).build();
+                : VersionSelector.newBuilder()
+                        .setId(id)
+                        .setVersion(position(id))
+                        .build();
     }
 
     /** Whether a selector that is not empty names a version. */

@@ -1,6 +1,5 @@
 package io.moorage.api.files;
 
-import io.moorage.protocol.VersionIds;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.security.Authorizer.Permission;
@@ -8,6 +7,7 @@ import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.volumes.AuthorizedVolumes;
 import io.moorage.client.VersionedStore.VersionListing;
 import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.EntryVersion;

@@ -1,6 +1,5 @@
 package io.moorage.backup.replication;
 
-import io.moorage.client.VersionedStore;
 import com.google.common.util.concurrent.Striped;
 import io.moorage.backup.FileAttempts;
 import io.moorage.backup.replication.ChangedKeys.ChangedKey;
@@ -9,6 +8,7 @@ import io.moorage.backup.replication.ReplicationTarget.SharedPrefix;
 import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
+import io.moorage.client.VersionedStore;
 import io.moorage.client.replication.UnsentKeys;
 import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.StoreLimits;
@@ -286,7 +286,9 @@ final class KeyTransfer {
 
     /** A checkpoint keeps no delete markers. So this finds the marker of a key only if no later version has followed it. */
     private Optional<Entry> deleteMarker(String key) {
-        return store.versions().find(key, VersionedStore.newest(), ChangedKeys.READ).deleteMarker()
+        return store.versions()
+                .find(key, VersionedStore.newest(), ChangedKeys.READ)
+                .deleteMarker()
                 .filter(marker -> marker.getVersion() <= checkpoint.asOfVersion());
     }
 

@@ -1,7 +1,5 @@
 package io.moorage.backup.replication;
 
-import java.util.function.Supplier;
-import java.util.Optional;
 import io.moorage.client.EntryReader;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.BeginRound;
@@ -10,6 +8,8 @@ import io.moorage.protocol.v1.PosixFields;
 import io.moorage.protocol.v1.ReplicationRound;
 import io.moorage.protocol.v1.ReplicationState;
 import java.io.IOException;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /** The copy of a volume at the other site. {@link #put} and {@link #delete} are called by several threads. */
 public interface ReplicationTarget extends AutoCloseable {

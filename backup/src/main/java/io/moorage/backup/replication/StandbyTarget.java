@@ -1,7 +1,5 @@
 package io.moorage.backup.replication;
 
-import java.util.function.Supplier;
-import java.util.Optional;
 import com.google.common.hash.Hashing;
 import io.moorage.backup.replication.ReplicationTarget.SharedPrefix;
 import io.moorage.client.EntryReader;
@@ -20,6 +18,8 @@ import io.moorage.protocol.v1.StandbyResponse;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
+import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 
@@ -139,14 +139,15 @@ public final class StandbyTarget implements ReplicationTarget {
 
     @Override
     public void delete(ReplicationState session, String key) throws IOException {
-        delete(session, key, Optional::empty); }
+        delete(session, key, Optional::empty);
+    }
 
-@Override
-public void delete(ReplicationState session, String key, Supplier<Optional<Entry>> marker) throws IOException {
-StandbyRequest.Builder request = request(session).setDelete(key);
-marker.get().ifPresent(request::setDeleteMarker);
-call(request);
-}
+    @Override
+    public void delete(ReplicationState session, String key, Supplier<Optional<Entry>> marker) throws IOException {
+        StandbyRequest.Builder request = request(session).setDelete(key);
+        marker.get().ifPresent(request::setDeleteMarker);
+        call(request);
+    }
 
     @Override
     public void advance(ReplicationState session, ReplicationRound round) throws IOException {

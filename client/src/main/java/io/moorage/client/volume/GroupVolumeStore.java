@@ -407,7 +407,8 @@ record GroupVolumeStore(
                 .setPrefix(listing.prefix())
                 .setDelimiter(listing.delimiter())
                 .setKeyMarker(listing.keyMarker())
-                .setVersionMarker(listing.versionMarker()).setVersionIdMarker(listing.versionIdMarker())
+                .setVersionMarker(listing.versionMarker())
+                .setVersionIdMarker(listing.versionIdMarker())
                 .setLimit(listing.limit());
         return calls.listVersions(volume.group(), request, effective(call));
     }

@@ -1,6 +1,5 @@
 package io.moorage.client.volume;
 
-import io.moorage.protocol.VersionIds;
 import com.google.common.collect.Iterables;
 import com.google.common.io.ByteSource;
 import com.google.common.io.ByteStreams;
@@ -16,6 +15,7 @@ import io.moorage.client.replication.WriteLeases;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.v1.BeginRound;
 import io.moorage.protocol.v1.ByteRange;
@@ -275,7 +275,11 @@ final class StandbyReceiver {
 
     private void delete(String key) {
         Precondition marker = request.hasDeleteMarker() ? reproducing(request.getDeleteMarker()) : ALWAYS;
-if (key.endsWith("/")) { store.versions().deleteDirectoryMarker(key, marker, fenced); } else { store.delete(key, marker, fenced); }
+        if (key.endsWith("/")) {
+            store.versions().deleteDirectoryMarker(key, marker, fenced);
+        } else {
+            store.delete(key, marker, fenced);
+        }
     }
 
     private void complete(Entry entry) {
@@ -343,7 +347,8 @@ if (key.endsWith("/")) { store.versions().deleteDirectoryMarker(key, marker, fen
     private static Precondition reproducing(Entry entry) {
         return Precondition.newBuilder()
                 .setOriginal(Original.newBuilder()
-                        .setVersionId(VersionIds.of(entry)).setCreatedAtMs(entry.getCreatedAtMs())
+                        .setVersionId(VersionIds.of(entry))
+                        .setCreatedAtMs(entry.getCreatedAtMs())
                         .setModifiedAtMs(entry.getModifiedAtMs())
                         .setRestoredAtMs(entry.getRestoredAtMs()))
                 .setLinkTag(FileModes.linkTag(entry.getPosix()))

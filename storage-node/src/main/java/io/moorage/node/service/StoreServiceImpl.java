@@ -1,6 +1,5 @@
 package io.moorage.node.service;
 
-import io.moorage.protocol.VersionIds;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -18,6 +17,7 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.extents.LostContent;
 import io.moorage.node.store.history.HistoryReader;
 import io.moorage.node.store.state.EntryCursor.EntryPage;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.errors.Reasons;
 import io.moorage.protocol.format.CommandTraits;
 import io.moorage.protocol.memory.MemoryLimit;
@@ -310,7 +310,7 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
         long asOf = request.getConcern().getAsOfVersion();
         if (!request.getVersion().equals(VersionSelector.getDefaultInstance())) {
             if (asOf != 0) {
-                
+
                 return view.stat(volume, key, asOf, request.getHidden())
                         .filter(entry -> VersionIds.selects(request.getVersion(), entry));
             }
@@ -337,7 +337,12 @@ public final class StoreServiceImpl extends StoreServiceGrpc.StoreServiceImplBas
                                 request.getPrefix(),
                                 request.getDelimiter(),
                                 request.getKeyMarker(),
-                                request.getVersionIdMarker().isEmpty() ? request.getVersionMarker() : view.versionMarker(request.getVolumeId(), request.getKeyMarker(), request.getVersionIdMarker()),
+                                request.getVersionIdMarker().isEmpty()
+                                        ? request.getVersionMarker()
+                                        : view.versionMarker(
+                                                request.getVolumeId(),
+                                                request.getKeyMarker(),
+                                                request.getVersionIdMarker()),
                                 request.getLimit())));
     }
 

@@ -228,7 +228,7 @@ final class ApplyContext
             DefaultEncryption.check(named.spec.getName(), command);
         }
         tree.beginCommand(command);
-entries.keptIds().beginCommand(command);
+        entries.keptIds().beginCommand(command);
         Result.Builder result = Result.newBuilder();
         switch (command.getOperationCase()) {
             case PUT -> result.setChange(entryOperations.put(volume(command), command.getPut()));
@@ -442,7 +442,7 @@ entries.keptIds().beginCommand(command);
     private VolumeState volume(Command command) {
         VolumeState volume = volumes.require(command.getVolumeId());
         ReplicationOperations.checkFence(this, volume, command);
-entries.keptIds().check(volume);
+        entries.keptIds().check(volume);
         return volume;
     }
 

@@ -1,6 +1,5 @@
 package io.moorage.node.store;
 
-import io.moorage.node.store.versions.VersionMarkers;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.moorage.node.kv.Family;
@@ -35,6 +34,7 @@ import io.moorage.node.store.state.EntryCursor.EntryPage;
 import io.moorage.node.store.state.RetainedStates;
 import io.moorage.node.store.state.VolumeState;
 import io.moorage.node.store.state.Volumes;
+import io.moorage.node.store.versions.VersionMarkers;
 import io.moorage.node.store.versions.VersionReader;
 import io.moorage.node.store.volumes.Emigration;
 import io.moorage.node.store.volumes.VolumeExport;

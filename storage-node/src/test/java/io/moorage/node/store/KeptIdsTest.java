@@ -76,7 +76,8 @@ class KeptIdsTest {
         bucket.configure(spec -> spec.setQuotaEntries(1));
         bucket.succeed(delete(FIRST, 100));
 
-        assertThat(bucket.apply(delete(SECOND, 200)).getFailure().getCode()).isEqualTo(ErrorCode.ERROR_CODE_QUOTA_EXCEEDED);
+        assertThat(bucket.apply(delete(SECOND, 200)).getFailure().getCode())
+                .isEqualTo(ErrorCode.ERROR_CODE_QUOTA_EXCEEDED);
     }
 
     @Test
@@ -103,7 +104,8 @@ class KeptIdsTest {
         long position = bucket.succeed(put(FIRST, 100)).getVersion();
         long pin = bucket.pin();
         long clone = bucket.succeed(Command.newBuilder()
-                        .setStartClone(StartClone.newBuilder().setSpec(Bucket.SPEC.toBuilder().setName("clone"))))
+                        .setStartClone(StartClone.newBuilder()
+                                .setSpec(Bucket.SPEC.toBuilder().setName("clone"))))
                 .getVolume()
                 .getId();
         bucket.succeed(put(SECOND, 200));
@@ -120,17 +122,27 @@ class KeptIdsTest {
         bucket.becomeStandby();
         bucket.succeed(put(FIRST, 100));
         bucket.succeed(put(SECOND, 200));
-        bucket.succeed(put(FIRST, 100));
+        Command.Builder again = withSameBytes(FIRST, 100, ObjectLock.getDefaultInstance());
+        again.getCopyBuilder()
+                .setSourceVersion(VersionIds.selector(FIRST))
+                .setReplaceAttributes(true)
+                .addAttributesBuilder()
+                .setName("s3.tags");
+        bucket.succeed(again);
 
         assertThat(bucket.ids()).containsExactly(FIRST, SECOND);
         assertThat(bucket.versions().get(1).getReplacedAtMs()).isEqualTo(NOW_MS);
+
+        again.getCopyBuilder().getAttributesBuilder(0).setName("digest.s3");
+        bucket.succeed(again);
+        assertThat(bucket.ids()).hasSize(3).startsWith(FIRST);
     }
 
     @Test
     void aStandbyKeepsAnotherVersionThatHasHadTheId() {
         bucket.becomeStandby();
         long first = bucket.succeed(put("5", 100)).getVersion();
-        bucket.succeed(put("5", 200));
+        bucket.succeed(put("5", 100));
         long firstNull = bucket.succeed(put("null", 300)).getVersion();
         bucket.succeed(put("null", 300));
 
@@ -140,7 +152,8 @@ class KeptIdsTest {
     @Test
     void theOtherSiteCanExtendALockButNeitherWeakenItNorExchangeItsBytes() {
         bucket.becomeStandby();
-        bucket.succeed(put(FIRST, 100, retention(2 * NOW_MS).toBuilder().setLegalHold(true).build()));
+        bucket.succeed(put(
+                FIRST, 100, retention(2 * NOW_MS).toBuilder().setLegalHold(true).build()));
         ObjectLock longer = retention(3 * NOW_MS).toBuilder().setLegalHold(true).build();
         bucket.succeed(withSameBytes(FIRST, 100, longer));
         assertThat(bucket.versions()).extracting(Entry::getLock).containsExactly(longer);
@@ -172,7 +185,8 @@ class KeptIdsTest {
         long agreed = bucket.succeed(put("", 100)).getVersion();
         long pin = bucket.pin();
         // Only its id tells this version from the first one.
-        long diverged = bucket.succeed(withSameBytes("", 100, ObjectLock.getDefaultInstance())).getVersion();
+        long diverged = bucket.succeed(withSameBytes("", 100, ObjectLock.getDefaultInstance()))
+                .getVersion();
         bucket.becomeStandby();
         bucket.succeed(restore(pin));
 
@@ -226,11 +240,15 @@ class KeptIdsTest {
     }
 
     private static Precondition.Builder original(String id, long timeMs) {
-        return Precondition.newBuilder().setOriginal(Original.newBuilder().setVersionId(id).setModifiedAtMs(timeMs));
+        return Precondition.newBuilder()
+                .setOriginal(Original.newBuilder().setVersionId(id).setModifiedAtMs(timeMs));
     }
 
     private static ObjectLock retention(long untilMs) {
-        return ObjectLock.newBuilder().setMode(RetentionMode.RETENTION_MODE_COMPLIANCE).setRetainUntilMs(untilMs).build();
+        return ObjectLock.newBuilder()
+                .setMode(RetentionMode.RETENTION_MODE_COMPLIANCE)
+                .setRetainUntilMs(untilMs)
+                .build();
     }
 
     private static Command.Builder put(String id, long timeMs) {
@@ -238,15 +256,17 @@ class KeptIdsTest {
     }
 
     private static Command.Builder put(String id, long timeMs, ObjectLock lock) {
-        return Command.newBuilder().setPut(Put.newBuilder()
-                .setKey("k")
-                .setContent(Content.newBuilder().setInline(ByteString.copyFromUtf8("x")))
-                .setLock(lock)
-                .setPrecondition(original(id, timeMs)));
+        return Command.newBuilder()
+                .setPut(Put.newBuilder()
+                        .setKey("k")
+                        .setContent(Content.newBuilder().setInline(ByteString.copyFromUtf8("x")))
+                        .setLock(lock)
+                        .setPrecondition(original(id, timeMs)));
     }
 
     private static Command.Builder withSameBytes(String id, long timeMs, ObjectLock lock) {
-        return Command.newBuilder().setCopy(Copy.newBuilder().setFrom("k").setTo("k").setLock(lock).setTarget(original(id, timeMs)));
+        return Command.newBuilder()
+                .setCopy(Copy.newBuilder().setFrom("k").setTo("k").setLock(lock).setTarget(original(id, timeMs)));
     }
 
     private static Command.Builder delete(String id, long timeMs) {
@@ -254,7 +274,8 @@ class KeptIdsTest {
     }
 
     private static Command.Builder deleteVersion(String id) {
-        return Command.newBuilder().setDeleteVersion(DeleteVersion.newBuilder().setKey("k").setVersion(VersionIds.selector(id)));
+        return Command.newBuilder()
+                .setDeleteVersion(DeleteVersion.newBuilder().setKey("k").setVersion(VersionIds.selector(id)));
     }
 
     private static Command.Builder restore(long version) {
@@ -280,7 +301,10 @@ class KeptIdsTest {
         }
 
         Result apply(Command.Builder command) {
-            CommandBatch batch = CommandBatch.newBuilder().setTimestampMs(NOW_MS).addCommands(command.setFence(fence)).build();
+            CommandBatch batch = CommandBatch.newBuilder()
+                    .setTimestampMs(NOW_MS)
+                    .addCommands(command.setFence(fence))
+                    .build();
             return store.apply(1, store.position().index() + 1, batch).results().getFirst();
         }
 
@@ -291,23 +315,31 @@ class KeptIdsTest {
         }
 
         void configure(UnaryOperator<VolumeSpec.Builder> change) {
-            succeed(Command.newBuilder().setUpdateVolume(UpdateVolume.newBuilder().setSpec(change.apply(SPEC.toBuilder()))));
+            succeed(Command.newBuilder()
+                    .setUpdateVolume(UpdateVolume.newBuilder().setSpec(change.apply(SPEC.toBuilder()))));
         }
 
         long pin() {
-            return succeed(Command.newBuilder().setCreatePin(CreatePin.newBuilder().setName("p"))).getVersion();
+            return succeed(Command.newBuilder()
+                            .setCreatePin(CreatePin.newBuilder().setName("p")))
+                    .getVersion();
         }
 
         void becomeStandby() {
-            succeed(Command.newBuilder().setSetReplication(SetReplication.newBuilder()
-                    .setState(ReplicationState.newBuilder().setRole(SiteRole.SITE_ROLE_STANDBY).setFence(1))));
+            succeed(Command.newBuilder()
+                    .setSetReplication(SetReplication.newBuilder()
+                            .setState(ReplicationState.newBuilder()
+                                    .setRole(SiteRole.SITE_ROLE_STANDBY)
+                                    .setFence(1))));
             fence = 1;
         }
 
         List<Entry> versions() {
             try (StoreView view = store.view()) {
                 assertThat(view.checkReferences(0).getFaultsList()).isEmpty();
-                return view.versions(0, "", "", "", 0, 100).getVersionsList().stream().map(EntryVersion::getEntry).toList();
+                return view.versions(0, "", "", "", 0, 100).getVersionsList().stream()
+                        .map(EntryVersion::getEntry)
+                        .toList();
             }
         }
 
@@ -329,8 +361,12 @@ class KeptIdsTest {
         }
 
         void repairNotes() {
-            records.forEach(Family.VERSIONS, Keys.from(0), Keys.to(0),
-                    (record, value) -> VersionRecords.repairNote(records, record, value, (key, note) -> records.put(Family.VERSIONS, key, note)));
+            records.forEach(
+                    Family.VERSIONS,
+                    Keys.from(0),
+                    Keys.to(0),
+                    (record, value) -> VersionRecords.repairNote(
+                            records, record, value, (key, note) -> records.put(Family.VERSIONS, key, note)));
         }
     }
 }

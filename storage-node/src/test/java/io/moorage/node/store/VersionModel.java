@@ -28,9 +28,10 @@ import java.util.TreeMap;
  */
 final class VersionModel {
     /** @param content null: a delete marker */
-    record Version(
-            long version, String content, String id, TreeMap<String, String> attributes, ObjectLock lock) {
-boolean versioned() { return !id.equals("null"); }
+    record Version(long version, String content, String id, TreeMap<String, String> attributes, ObjectLock lock) {
+        boolean versioned() {
+            return !id.equals("null");
+        }
 
         boolean marker() {
             return content == null;
@@ -89,12 +90,16 @@ boolean versioned() { return !id.equals("null"); }
     /** Returns the error that the store must give, or null. */
     ErrorCode apply(Command command, long version, long groupTimeMs) {
         timeMs = groupTimeMs;
-VersionedCommands.Target target = VersionedCommands.Target.of(command);
-keptId = format < StoreFormat.KEPT_IDS ? "" : target.id();
-if (!keptId.isEmpty() && !keptId.equals("null")) {
-if (ownState(target.key()) == VersioningState.VERSIONING_STATE_UNVERSIONED) { return ErrorCode.ERROR_CODE_INVALID_ARGUMENT; }
-if (withId(target.key(), keptId) != null) { return ErrorCode.ERROR_CODE_ALREADY_EXISTS; }
-}
+        VersionedCommands.Target target = VersionedCommands.Target.of(command);
+        keptId = format < StoreFormat.KEPT_IDS ? "" : target.id();
+        if (!keptId.isEmpty() && !keptId.equals("null")) {
+            if (ownState(target.key()) == VersioningState.VERSIONING_STATE_UNVERSIONED) {
+                return ErrorCode.ERROR_CODE_INVALID_ARGUMENT;
+            }
+            if (withId(target.key(), keptId) != null) {
+                return ErrorCode.ERROR_CODE_ALREADY_EXISTS;
+            }
+        }
         return switch (command.getOperationCase()) {
             case PUT ->
                 write(
@@ -158,7 +163,11 @@ if (withId(target.key(), keptId) != null) { return ErrorCode.ERROR_CODE_ALREADY_
             return ErrorCode.ERROR_CODE_LOCKED;
         }
         makeRoom(key);
-        chain(key).add(0, new Version(version, content, newId(key, version), attributes, ObjectLock.getDefaultInstance()));
+        chain(key)
+                .add(
+                        0,
+                        new Version(
+                                version, content, newId(key, version), attributes, ObjectLock.getDefaultInstance()));
         return null;
     }
 
@@ -168,7 +177,15 @@ if (withId(target.key(), keptId) != null) { return ErrorCode.ERROR_CODE_ALREADY_
         }
         makeRoom(key);
         if (state(key) != VersioningState.VERSIONING_STATE_UNVERSIONED) {
-            chain(key).add(0, new Version(version, null, newId(key, version), new TreeMap<>(), ObjectLock.getDefaultInstance()));
+            chain(key)
+                    .add(
+                            0,
+                            new Version(
+                                    version,
+                                    null,
+                                    newId(key, version),
+                                    new TreeMap<>(),
+                                    ObjectLock.getDefaultInstance()));
         }
         tidy(key);
         return null;
@@ -333,9 +350,10 @@ if (withId(target.key(), keptId) != null) { return ErrorCode.ERROR_CODE_ALREADY_
     }
 
     private Version select(String key, VersionSelector selector) {
-        if (selector.hasId()) { return withId(key, selector.getId()); }
-return switch (selector.getWhichCase()) {
-            
+        if (selector.hasId()) {
+            return withId(key, selector.getId());
+        }
+        return switch (selector.getWhichCase()) {
             case VERSION ->
                 chains.getOrDefault(key, List.of()).stream()
                         .filter(v -> v.version == selector.getVersion())
@@ -347,17 +365,24 @@ return switch (selector.getWhichCase()) {
     }
 
     private Version withId(String key, String id) {
-return chains.getOrDefault(key, List.of()).stream().filter(v -> v.id.equals(id)).findFirst().orElse(null);
-}
+        return chains.getOrDefault(key, List.of()).stream()
+                .filter(v -> v.id.equals(id))
+                .findFirst()
+                .orElse(null);
+    }
 
-private String newId(String key, long version) {
-if (state(key) != VersioningState.VERSIONING_STATE_ENABLED) { return "null"; }
-String id = keptId.isEmpty() ? Long.toString(version) : keptId;
-for (int suffix = 1; withId(key, id) != null; suffix++) { id = version + "-" + suffix; }
-return id;
-}
+    private String newId(String key, long version) {
+        if (state(key) != VersioningState.VERSIONING_STATE_ENABLED) {
+            return "null";
+        }
+        String id = keptId.isEmpty() ? Long.toString(version) : keptId;
+        for (int suffix = 1; withId(key, id) != null; suffix++) {
+            id = version + "-" + suffix;
+        }
+        return id;
+    }
 
-private Version nullVersion(String key) {
+    private Version nullVersion(String key) {
         return chains.getOrDefault(key, List.of()).stream()
                 .filter(v -> !v.versioned())
                 .findFirst()
@@ -391,12 +416,16 @@ private Version nullVersion(String key) {
     }
 
     /** Returns the state by which the present command changes a key. */
-private VersioningState state(String key) {
-if (keptId.isEmpty() || ownState(key) == VersioningState.VERSIONING_STATE_UNVERSIONED) { return ownState(key); }
-return keptId.equals("null") ? VersioningState.VERSIONING_STATE_SUSPENDED : VersioningState.VERSIONING_STATE_ENABLED;
-}
+    private VersioningState state(String key) {
+        if (keptId.isEmpty() || ownState(key) == VersioningState.VERSIONING_STATE_UNVERSIONED) {
+            return ownState(key);
+        }
+        return keptId.equals("null")
+                ? VersioningState.VERSIONING_STATE_SUSPENDED
+                : VersioningState.VERSIONING_STATE_ENABLED;
+    }
 
-private VersioningState ownState(String key) {
+    private VersioningState ownState(String key) {
         String scope = format < StoreFormat.BUCKET_VOLUMES
                 ? key.substring(0, key.indexOf('/') + 1)
                 : KeyRules.isHidden(key) ? "hidden" : "";

@@ -1,10 +1,8 @@
 package io.moorage.node.store;
 
-import io.moorage.node.store.command.Versions;
-import io.moorage.protocol.v1.Precondition;
-import io.moorage.protocol.v1.Original;
-import io.moorage.protocol.VersionIds;
 import com.google.protobuf.ByteString;
+import io.moorage.node.store.command.Versions;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Append;
 import io.moorage.protocol.v1.ByteRange;
@@ -20,7 +18,9 @@ import io.moorage.protocol.v1.DeleteTree;
 import io.moorage.protocol.v1.DeleteVersion;
 import io.moorage.protocol.v1.MakeDirectory;
 import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.protocol.v1.Original;
 import io.moorage.protocol.v1.Part;
+import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.Put;
 import io.moorage.protocol.v1.ReleasePin;
 import io.moorage.protocol.v1.Rename;
@@ -71,49 +71,62 @@ final class VersionedCommands {
         int size = 1 + random.nextInt(3);
         for (int i = 0; i < size; i++) {
             Command.Builder command = next(model, batch.getTimestampMs());
-if (format >= StoreFormat.KEPT_IDS && random.nextInt(3) == 0) { keepId(command, round); }
-batch.addCommands(command);
+            if (format >= StoreFormat.KEPT_IDS && random.nextInt(3) == 0) {
+                keepId(command, round);
+            }
+            batch.addCommands(command);
         }
         return batch.build();
     }
 
     /** The key of a command that can keep an id, and that id or "". */
-record Target(String key, String id) {
-private Target(String key, Precondition precondition) { this(key, precondition.getOriginal().getVersionId()); }
+    record Target(String key, String id) {
+        private Target(String key, Precondition precondition) {
+            this(key, precondition.getOriginal().getVersionId());
+        }
 
-static Target of(Command command) {
-return switch (command.getOperationCase()) {
-case PUT -> new Target(command.getPut().getKey(), command.getPut().getPrecondition());
-case DELETE -> new Target(command.getDelete().getKey(), command.getDelete().getPrecondition());
-case COMPOSE -> new Target(command.getCompose().getKey(), command.getCompose().getPrecondition());
-case MAKE_DIRECTORY -> new Target(command.getMakeDirectory().getKey(), command.getMakeDirectory().getPrecondition());
-case COPY -> new Target(command.getCopy().getTo(), command.getCopy().getTarget());
-default -> new Target("", "");
-};
-}
-}
+        static Target of(Command command) {
+            return switch (command.getOperationCase()) {
+                case PUT ->
+                    new Target(command.getPut().getKey(), command.getPut().getPrecondition());
+                case DELETE ->
+                    new Target(command.getDelete().getKey(), command.getDelete().getPrecondition());
+                case COMPOSE ->
+                    new Target(
+                            command.getCompose().getKey(), command.getCompose().getPrecondition());
+                case MAKE_DIRECTORY ->
+                    new Target(
+                            command.getMakeDirectory().getKey(),
+                            command.getMakeDirectory().getPrecondition());
+                case COPY ->
+                    new Target(command.getCopy().getTo(), command.getCopy().getTarget());
+                default -> new Target("", "");
+            };
+        }
+    }
 
-/** Draws few ids, so that they recur. The numbers are positions of commands shortly before and after this one. */
-private void keepId(Command.Builder command, int round) {
-long position = Versions.of(round + random.nextInt(4) - 1L, random.nextInt(2));
-String id = switch (random.nextInt(6)) {
-case 0 -> VersionIds.NULL;
-case 1 -> "3f0c7b1e-9a54-4c0f-8a55-0d1f6f3b2a0" + random.nextInt(3);
-case 2 -> position + "-1";
-default -> Long.toString(position);
-};
-Precondition.Builder original = Precondition.newBuilder().setOriginal(Original.newBuilder().setVersionId(id).setModifiedAtMs(round));
-switch (command.getOperationCase()) {
-case PUT -> command.getPutBuilder().setPrecondition(original);
-case DELETE -> command.getDeleteBuilder().setPrecondition(original);
-case COMPOSE -> command.getComposeBuilder().setPrecondition(original);
-case MAKE_DIRECTORY -> command.getMakeDirectoryBuilder().setPrecondition(original);
-case COPY -> command.getCopyBuilder().setTarget(original);
-default -> {}
-}
-}
+    /** Draws few ids, so that they recur. The numbers are positions of commands shortly before and after this one. */
+    private void keepId(Command.Builder command, int round) {
+        long position = Versions.of(round + random.nextInt(4) - 1L, random.nextInt(2));
+        String id = switch (random.nextInt(6)) {
+            case 0 -> VersionIds.NULL;
+            case 1 -> "3f0c7b1e-9a54-4c0f-8a55-0d1f6f3b2a0" + random.nextInt(3);
+            case 2 -> position + "-1";
+            default -> Long.toString(position);
+        };
+        Precondition.Builder original = Precondition.newBuilder()
+                .setOriginal(Original.newBuilder().setVersionId(id).setModifiedAtMs(round));
+        switch (command.getOperationCase()) {
+            case PUT -> command.getPutBuilder().setPrecondition(original);
+            case DELETE -> command.getDeleteBuilder().setPrecondition(original);
+            case COMPOSE -> command.getComposeBuilder().setPrecondition(original);
+            case MAKE_DIRECTORY -> command.getMakeDirectoryBuilder().setPrecondition(original);
+            case COPY -> command.getCopyBuilder().setTarget(original);
+            default -> {}
+        }
+    }
 
-private Command.Builder next(VersionModel model, long timeMs) {
+    private Command.Builder next(VersionModel model, long timeMs) {
         Command.Builder command = Command.newBuilder();
         switch (random.nextInt(format < StoreFormat.BUCKET_VOLUMES ? 20 : 23)) {
             case 0, 1, 2, 3, 4 -> {
@@ -242,10 +255,10 @@ private Command.Builder next(VersionModel model, long timeMs) {
     private VersionSelector selector(VersionModel model, String key, boolean orNewest) {
         List<VersionModel.Version> chain = model.chains().getOrDefault(key, List.of());
         if (format >= StoreFormat.KEPT_IDS && !chain.isEmpty() && random.nextBoolean()) {
-VersionModel.Version version = chain.get(random.nextInt(chain.size()));
-return VersionIds.selector(random.nextInt(4) == 0 ? Long.toString(version.version()) : version.id());
-}
-return switch (random.nextInt(orNewest ? 5 : 4)) {
+            VersionModel.Version version = chain.get(random.nextInt(chain.size()));
+            return VersionIds.selector(random.nextInt(4) == 0 ? Long.toString(version.version()) : version.id());
+        }
+        return switch (random.nextInt(orNewest ? 5 : 4)) {
             case 0 -> VersionSelector.newBuilder().setNullVersion(true).build();
             case 1, 2, 3 ->
                 VersionSelector.newBuilder()

@@ -1,15 +1,15 @@
 package io.moorage.node.store;
 
-import io.moorage.node.kv.Family;
-import io.moorage.protocol.VersionIds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.moorage.node.kv.CachedKeyValueStore;
 import io.moorage.node.kv.CachedKeyValueStore.ValueCache;
+import io.moorage.node.kv.Family;
 import io.moorage.node.kv.MemoryKeyValueStore;
 import io.moorage.node.store.GroupStore.ApplyOutcome;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.state.EntryCursor.EntryPage;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.CommandBatch;
@@ -45,7 +45,7 @@ class VersioningProperties {
             @ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed,
             @ForAll @IntRange(min = 2, max = StoreFormat.NEWEST) int format) {
         MemoryKeyValueStore records = StoreFormatTest.emptyStore(format);
-GroupStore store = new GroupStore(records);
+        GroupStore store = new GroupStore(records);
         store.apply(1, 0, VersionedCommands.createVolume());
         VersionModel model = new VersionModel(format);
         VersionedCommands commands = new VersionedCommands(seed, format);
@@ -69,15 +69,15 @@ GroupStore store = new GroupStore(records);
             }
         }
         checkNothingIsLeft(store, format, model);
-assertThat(GroupStoreProperties.dump(records).get(Family.VERSIONS)).isEmpty();
+        assertThat(GroupStoreProperties.dump(records).get(Family.VERSIONS)).isEmpty();
     }
 
     @Property(tries = 400, seed = "1")
-void keptIdsEqualTheModels(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
-resultsAndContentsEqualTheModels(seed, StoreFormat.KEPT_IDS);
-}
+    void keptIdsEqualTheModels(@ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed) {
+        resultsAndContentsEqualTheModels(seed, StoreFormat.KEPT_IDS);
+    }
 
-@Property(tries = 60, seed = "1")
+    @Property(tries = 60, seed = "1")
     void replicasHoldTheSameBytesAfterCrashes(
             @ForAll @LongRange(min = 1, max = Long.MAX_VALUE / 2) long seed,
             @ForAll @IntRange(min = 2, max = StoreFormat.NEWEST) int format) {
@@ -268,8 +268,12 @@ resultsAndContentsEqualTheModels(seed, StoreFormat.KEPT_IDS);
                                             true)
                                     .orElseThrow(),
                             version);
-                    check(view, view.version(VOLUME, name, VersionIds.selector(version.id()), true).orElseThrow(), version);
-if (!version.versioned()) {
+                    check(
+                            view,
+                            view.version(VOLUME, name, VersionIds.selector(version.id()), true)
+                                    .orElseThrow(),
+                            version);
+                    if (!version.versioned()) {
                         VersionSelector none = VersionSelector.newBuilder()
                                 .setNullVersion(true)
                                 .build();
@@ -284,7 +288,7 @@ if (!version.versioned()) {
 
     private static void check(StoreView view, Entry entry, VersionModel.Version expected) {
         assertThat(entry.getVersion()).isEqualTo(expected.version());
-assertThat(VersionIds.of(entry)).isEqualTo(expected.id());
+        assertThat(VersionIds.of(entry)).isEqualTo(expected.id());
         assertThat(entry.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER).isEqualTo(expected.marker());
         TreeMap<String, String> attributes = new TreeMap<>();
         entry.getAttributesList().forEach(item -> attributes.put(item.getName(), item.getValue()));

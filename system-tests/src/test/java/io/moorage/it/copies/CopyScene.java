@@ -1,6 +1,5 @@
 package io.moorage.it.copies;
 
-import io.moorage.protocol.VersionIds;
 import com.google.common.hash.Hashing;
 import io.moorage.backup.replication.ReplicationSender;
 import io.moorage.backup.replication.ReplicationSender.SendPolicy;
@@ -14,6 +13,7 @@ import io.moorage.client.form.ClusterKeys;
 import io.moorage.client.replication.UnsentKeys;
 import io.moorage.client.volume.MoorageClient;
 import io.moorage.client.volume.VolumeStore;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.tree.TreePaths;
 import io.moorage.protocol.v1.Entry;
@@ -245,7 +245,8 @@ final class CopyScene {
         Map<String, Entry> entries = new TreeMap<>();
         for (Entry listed : listAll(volume)) {
             Entry.Builder entry = listed.toBuilder()
-                    .setVersionId(VersionIds.of(listed)).clearVersion()
+                    .setVersionId(VersionIds.of(listed))
+                    .clearVersion()
                     .clearCurrentSince()
                     .clearImplied()
                     .clearExtents()

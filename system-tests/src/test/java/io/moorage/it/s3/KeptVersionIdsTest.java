@@ -9,6 +9,7 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.PutOptions;
 import io.moorage.client.volume.FileBatches;
 import io.moorage.client.volume.VolumeStore;
+import io.moorage.it.S3Fixture;
 import io.moorage.protocol.v1.Original;
 import io.moorage.protocol.v1.Precondition;
 import java.io.IOException;
@@ -51,12 +52,17 @@ class KeptVersionIdsTest {
 
     @BeforeEach
     void fill() throws IOException {
-        s3.putBucketVersioning(request -> request.bucket(bucket).versioningConfiguration(versioning -> versioning.status("Enabled")));
+        s3.putBucketVersioning(
+                request -> request.bucket(bucket).versioningConfiguration(versioning -> versioning.status("Enabled")));
         for (String id : IDS) {
             PutOptions options = new PutOptions("k", "", List.of(), original(id), List::of);
-            volume.batches().put(List.of(new FileBatches.SmallFile(options, ByteString.copyFrom(id, UTF_8))), CallOptions.DEFAULT, (file, failure) -> {
-                throw failure;
-            });
+            volume.batches()
+                    .put(
+                            List.of(new FileBatches.SmallFile(options, ByteString.copyFrom(id, UTF_8))),
+                            CallOptions.DEFAULT,
+                            (file, failure) -> {
+                                throw failure;
+                            });
         }
     }
 
@@ -68,21 +74,32 @@ class KeptVersionIdsTest {
     @Test
     void callsTakeAndShowTheIds() {
         for (String id : IDS) {
-            var object = s3.getObjectAsBytes(request -> request.bucket(bucket).key("k").versionId(id));
+            var object = s3.getObjectAsBytes(
+                    request -> request.bucket(bucket).key("k").versionId(id));
             assertThat(object.asUtf8String()).isEqualTo(id);
             assertThat(object.response().versionId()).isEqualTo(id);
             assertThat(object.response().lastModified()).isEqualTo(WRITTEN);
 
-            assertThat(s3.putObjectTagging(request -> request.bucket(bucket).key("k").versionId(id)
-                    .tagging(tags -> tags.tagSet(Tag.builder().key("a").value("b").build()))).versionId()).isEqualTo(id);
+            assertThat(s3.putObjectTagging(request -> request.bucket(bucket)
+                                    .key("k")
+                                    .versionId(id)
+                                    .tagging(tags -> tags.tagSet(
+                                            Tag.builder().key("a").value("b").build())))
+                            .versionId())
+                    .isEqualTo(id);
 
-            var copy = s3.copyObject(request -> request.sourceBucket(bucket).sourceKey("k").sourceVersionId(id)
-                    .destinationBucket(bucket).destinationKey("copy"));
+            var copy = s3.copyObject(request -> request.sourceBucket(bucket)
+                    .sourceKey("k")
+                    .sourceVersionId(id)
+                    .destinationBucket(bucket)
+                    .destinationKey("copy"));
             assertThat(copy.copySourceVersionId()).isEqualTo(id);
             assertThat(copy.versionId()).isNotIn(IDS);
         }
-        String next = s3.putObject(request -> request.bucket(bucket).key("k"), RequestBody.empty()).versionId();
-        assertThat(s3.listObjectVersions(request -> request.bucket(bucket).prefix("k")).versions())
+        String next = s3.putObject(request -> request.bucket(bucket).key("k"), RequestBody.empty())
+                .versionId();
+        assertThat(s3.listObjectVersions(request -> request.bucket(bucket).prefix("k"))
+                        .versions())
                 .extracting(ObjectVersion::versionId)
                 .containsExactly(next, "900000000000", AMAZON, "null", MINIO, "7");
     }
@@ -91,31 +108,46 @@ class KeptVersionIdsTest {
     void neitherPositionsNorUnknownIdsSelectAVersion() {
         long position = volume.stat("k", CallOptions.DEFAULT).orElseThrow().getVersion();
         for (String id : List.of(Long.toString(position), "07", MARKER)) {
-            assertFails(() -> s3.getObjectAsBytes(request -> request.bucket(bucket).key("k").versionId(id)), "NoSuchVersion");
+            assertFails(
+                    () -> s3.getObjectAsBytes(
+                            request -> request.bucket(bucket).key("k").versionId(id)),
+                    "NoSuchVersion");
             s3.deleteObject(request -> request.bucket(bucket).key("k").versionId(id));
         }
-        assertFails(() -> s3.getObjectAsBytes(request -> request.bucket(bucket).key("k").versionId("nonsense")), "InvalidArgument");
-        assertThat(s3.listObjectVersions(request -> request.bucket(bucket)).versions()).hasSameSizeAs(IDS);
+        assertFails(
+                () -> s3.getObjectAsBytes(
+                        request -> request.bucket(bucket).key("k").versionId("nonsense")),
+                "InvalidArgument");
+        assertThat(s3.listObjectVersions(request -> request.bucket(bucket)).versions())
+                .hasSameSizeAs(IDS);
     }
 
     @Test
     void aDeleteMarkerKeepsItsId() {
         volume.delete("k", original(MARKER), CallOptions.DEFAULT);
 
-        var marker = s3.listObjectVersions(request -> request.bucket(bucket)).deleteMarkers().getFirst();
+        var marker = s3.listObjectVersions(request -> request.bucket(bucket))
+                .deleteMarkers()
+                .getFirst();
         assertThat(marker.versionId()).isEqualTo(MARKER);
         assertThat(marker.lastModified()).isEqualTo(WRITTEN);
         assertThat(s3.deleteObjects(request -> request.bucket(bucket)
-                        .delete(delete -> delete.objects(ObjectIdentifier.builder().key("k").versionId(MARKER).build()))).deleted())
+                                .delete(delete -> delete.objects(ObjectIdentifier.builder()
+                                        .key("k")
+                                        .versionId(MARKER)
+                                        .build())))
+                        .deleted())
                 .extracting(DeletedObject::deleteMarkerVersionId)
                 .containsExactly(MARKER);
-        assertThat(s3.headObject(request -> request.bucket(bucket).key("k")).versionId()).isEqualTo(IDS.getLast());
+        assertThat(s3.headObject(request -> request.bucket(bucket).key("k")).versionId())
+                .isEqualTo(IDS.getLast());
     }
 
     @Test
     void aClientThatDeletesAllButTheNewestVersionSeesEachOnce() {
         List<String> seen = new ArrayList<>();
-        for (ListObjectVersionsResponse page : s3.listObjectVersionsPaginator(request -> request.bucket(bucket).maxKeys(1))) {
+        for (ListObjectVersionsResponse page :
+                s3.listObjectVersionsPaginator(request -> request.bucket(bucket).maxKeys(1))) {
             for (ObjectVersion version : page.versions()) {
                 seen.add(version.versionId());
                 if (seen.size() > 1) {
@@ -127,10 +159,15 @@ class KeptVersionIdsTest {
     }
 
     private static Precondition original(String id) {
-        return Precondition.newBuilder().setOriginal(Original.newBuilder().setVersionId(id).setModifiedAtMs(WRITTEN.toEpochMilli())).build();
+        return Precondition.newBuilder()
+                .setOriginal(Original.newBuilder().setVersionId(id).setModifiedAtMs(WRITTEN.toEpochMilli()))
+                .build();
     }
 
     private static void assertFails(ThrowingCallable call, String code) {
-        assertThatThrownBy(call).isInstanceOfSatisfying(S3Exception.class, e -> assertThat(e.awsErrorDetails().errorCode()).isEqualTo(code));
+        assertThatThrownBy(call)
+                .isInstanceOfSatisfying(
+                        S3Exception.class,
+                        e -> assertThat(e.awsErrorDetails().errorCode()).isEqualTo(code));
     }
 }

@@ -1,6 +1,5 @@
 package io.moorage.it.s3;
 
-import io.moorage.protocol.VersionIds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,6 +24,7 @@ import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
 import io.moorage.objectstore.TargetLocation;
 import io.moorage.objectstore.TargetLocation.Credential;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.tasks.Pace;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.v1.ChangeRetention;
@@ -504,34 +504,43 @@ class SecondSiteTest {
     }
 
     @Test
-void versionIdsOutliveASwitchAndARollback() throws Exception {
-for (VolumeStore site : List.of(a, b)) {
-s3.putBucketVersioning(request -> request.bucket(name(site)).versioningConfiguration(versioning -> versioning.status("Enabled")));
-}
-put(a, "file", 100_000);
-put(a, "gone", 10);
-put(a, "large", LARGE);
-sync(a, b);
-a.versions().setLegalHold("file", VersionedStore.newest(), true, CALL);
-a.delete("gone", ALWAYS, CALL);
-sync(a, b);
-List<String> agreed = versionIds(a);
-assertThat(versionIds(b)).hasSize(5).isEqualTo(agreed);
+    void versionIdsOutliveASwitchAndARollback() throws Exception {
+        for (VolumeStore site : List.of(a, b)) {
+            s3.putBucketVersioning(request ->
+                    request.bucket(name(site)).versioningConfiguration(versioning -> versioning.status("Enabled")));
+        }
+        put(a, "file", 100_000);
+        put(a, "gone", 10);
+        put(a, "large", LARGE);
+        sync(a, b);
+        a.versions().setLegalHold("file", VersionedStore.newest(), true, CALL);
+        a.delete("gone", ALWAYS, CALL);
+        sync(a, b);
+        List<String> agreed = versionIds(a);
+        assertThat(versionIds(b)).hasSize(5).isEqualTo(agreed);
 
-put(a, "large", 10);
-String diverged = VersionIds.of(a.stat("large", CALL).orElseThrow());
-promote(b, "", 2);
-demote(a);
-sync(b, a);
-assertThat(versionIds(a)).startsWith(agreed.toArray(String[]::new)).endsWith("large " + diverged).hasSize(6);
-}
+        put(a, "large", 10);
+        String diverged = VersionIds.of(a.stat("large", CALL).orElseThrow());
+        promote(b, "", 2);
+        demote(a);
+        sync(b, a);
+        assertThat(versionIds(a))
+                .startsWith(agreed.toArray(String[]::new))
+                .endsWith("large " + diverged)
+                .hasSize(6);
+    }
 
-private static List<String> versionIds(VolumeStore volume) {
-return volume.versions().listVersions(new VersionedStore.VersionListing("", "", "", 0, 100), CALL).getVersionsList().stream()
-.map(version -> version.getEntry().getKey() + " " + VersionIds.of(version.getEntry())).toList();
-}
+    private static List<String> versionIds(VolumeStore volume) {
+        return volume
+                .versions()
+                .listVersions(new VersionedStore.VersionListing("", "", "", 0, 100), CALL)
+                .getVersionsList()
+                .stream()
+                .map(version -> version.getEntry().getKey() + " " + VersionIds.of(version.getEntry()))
+                .toList();
+    }
 
-@Test
+    @Test
     void bucketIsMirroredIfItWasEmpty() throws Exception {
         VolumeStore bucket = newVolume();
         put(bucket, "foreign", 1);

@@ -8,6 +8,7 @@ import io.moorage.api.s3.http.S3Target;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.Found;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.Precondition;

@@ -1,12 +1,12 @@
 package io.moorage.api.s3.notification;
 
-import io.moorage.protocol.VersionIds;
 import io.moorage.api.feed.NotificationEvents;
 import io.moorage.api.feed.NotificationRule;
 import io.moorage.api.feed.S3EventJson;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.s3.bucket.ObjectKeys;
 import io.moorage.api.s3.object.StoredObject;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeKind;
 import io.moorage.protocol.v1.Entry;
@@ -55,7 +55,8 @@ public record EventRecords(String region) implements NotificationEvents {
             }
             if (change.hasRemovedVersion()) {
                 object.put("versionId", VersionIds.removedBy(change));
-            } else if (change.getDeleteMarker() || !change.getVersionId().isEmpty()
+            } else if (change.getDeleteMarker()
+                    || !change.getVersionId().isEmpty()
                     || stored.filter(present -> present.entry().getVersioned()).isPresent()) {
                 object.put("versionId", VersionIds.writtenBy(change));
             }

@@ -16,6 +16,7 @@ import io.moorage.client.CallOptions;
 import io.moorage.client.VersionedStore;
 import io.moorage.client.VersionedStore.VersionListing;
 import io.moorage.client.volume.VolumeStore;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryVersion;
 import io.moorage.protocol.v1.ListResponse;
@@ -161,8 +162,9 @@ public final class ObjectListings {
                     versionMarker);
         }
         if (!versionMarker.isEmpty() && !VersionIds.isValid(versionMarker)) {
-throw S3Exception.invalidArgument("Invalid version id specified", "version-id-marker", versionMarker); }
-Optional<VersionDetails> details = VersionDetails.askedBy(exchange, bucket, parameters);
+            throw S3Exception.invalidArgument("Invalid version id specified", "version-id-marker", versionMarker);
+        }
+        Optional<VersionDetails> details = VersionDetails.askedBy(exchange, bucket, parameters);
         ListVersionsResponse page = ListVersionsResponse.getDefaultInstance();
         if (parameters.max() > 0) {
             String after = versionMarker.isEmpty()
@@ -172,7 +174,9 @@ Optional<VersionDetails> details = VersionDetails.askedBy(exchange, bucket, para
                     parameters.prefix(),
                     parameters.delimiter(),
                     after,
-                    versionNumber(bucket, after, versionMarker), parameters.max(), versionMarker);
+                    versionNumber(bucket, after, versionMarker),
+                    parameters.max(),
+                    versionMarker);
             page = bucket.store().versions().listVersions(listing, bucket.options());
         }
         exchange.respond(200, versionsDocument(bucket, parameters, keyMarker, versionMarker, page, details));
@@ -189,9 +193,10 @@ Optional<VersionDetails> details = VersionDetails.askedBy(exchange, bucket, para
                     .find(key, VersionedStore.nullVersion(), bucket.options())
                     .entry()
                     .map(Entry::getVersion)
-                    .orElse(Long.MAX_VALUE); }
-long position = VersionIds.position(versionId);
-return position == 0 ? Long.MAX_VALUE : position;
+                    .orElse(Long.MAX_VALUE);
+        }
+        long position = VersionIds.position(versionId);
+        return position == 0 ? Long.MAX_VALUE : position;
     }
 
     static XmlDocument versionsDocument(

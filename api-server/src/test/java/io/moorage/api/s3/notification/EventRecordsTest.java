@@ -74,17 +74,24 @@ class EventRecordsTest {
     }
 
     @Test
-void eventsNameKeptIds() throws IOException {
-String id = "3f0c7b1e-9a54-4c0f-8a55-0d1f6f3b2a01";
-for (Change.Builder change : List.of(
-Change.newBuilder().setKind(ChangeKind.CHANGE_KIND_PUT).setVersionId(id),
-Change.newBuilder().setKind(ChangeKind.CHANGE_KIND_DELETED).setDeleteMarker(true).setVersionId(id),
-Change.newBuilder().setKind(ChangeKind.CHANGE_KIND_RESTORED).setVersionId("5").setRemovedVersion(8).setRemovedVersionId(id))) {
-assertThat(record(change).at("/s3/object/versionId").asText()).isEqualTo(id);
-}
-}
+    void eventsNameKeptIds() throws IOException {
+        String id = "3f0c7b1e-9a54-4c0f-8a55-0d1f6f3b2a01";
+        for (Change.Builder change : List.of(
+                Change.newBuilder().setKind(ChangeKind.CHANGE_KIND_PUT).setVersionId(id),
+                Change.newBuilder()
+                        .setKind(ChangeKind.CHANGE_KIND_DELETED)
+                        .setDeleteMarker(true)
+                        .setVersionId(id),
+                Change.newBuilder()
+                        .setKind(ChangeKind.CHANGE_KIND_RESTORED)
+                        .setVersionId("5")
+                        .setRemovedVersion(8)
+                        .setRemovedVersionId(id))) {
+            assertThat(record(change).at("/s3/object/versionId").asText()).isEqualTo(id);
+        }
+    }
 
-@Test
+    @Test
     void theRemovalOfTheNullVersionNamesIt() throws IOException {
         JsonNode record = record(Change.newBuilder()
                 .setKind(ChangeKind.CHANGE_KIND_VERSION_REMOVED)

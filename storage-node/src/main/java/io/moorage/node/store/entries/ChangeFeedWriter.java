@@ -1,6 +1,5 @@
 package io.moorage.node.store.entries;
 
-import io.moorage.protocol.VersionIds;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.record.Invariant;
@@ -8,6 +7,7 @@ import io.moorage.node.store.record.Keys;
 import io.moorage.node.store.state.VolumeState;
 import io.moorage.node.store.versions.VersionRecords;
 import io.moorage.protocol.ExtentForms;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Change;
 import io.moorage.protocol.v1.ChangeKind;
@@ -70,7 +70,9 @@ public final class ChangeFeedWriter {
 
         static final Cause VERSION_REMOVED = new Cause(ChangeKind.CHANGE_KIND_VERSION_REMOVED);
 
-        private Cause(ChangeKind kind, String otherKey) { this(kind, otherKey, null, null); }
+        private Cause(ChangeKind kind, String otherKey) {
+            this(kind, otherKey, null, null);
+        }
 
         private Cause(ChangeKind kind) {
             this(kind, "");
@@ -80,9 +82,13 @@ public final class ChangeFeedWriter {
             return new Cause(kind, otherKey, marker, version);
         }
 
-        Cause withDeleteMarker(Entry left) { return new Cause(kind, otherKey, left, null); }
+        Cause withDeleteMarker(Entry left) {
+            return new Cause(kind, otherKey, left, null);
+        }
 
-boolean deleteMarker() { return marker != null; }
+        boolean deleteMarker() {
+            return marker != null;
+        }
 
         /** Of the source of a rename. */
         public static Cause renamedTo(byte[] target) {
@@ -139,8 +145,11 @@ boolean deleteMarker() { return marker != null; }
                 .setEntryKind(described == null ? EntryKind.ENTRY_KIND_FILE : described.getKind())
                 .setDeleteMarker(cause.deleteMarker());
         if (cause.removed() != null && context.format() >= StoreFormat.REMOVED_VERSIONS) {
-            change.setRemovedVersion(VersionRecords.positionOf(cause.removed())); }
-if (context.format() >= StoreFormat.KEPT_IDS) { addIds(now, cause, change); }
+            change.setRemovedVersion(VersionRecords.positionOf(cause.removed()));
+        }
+        if (context.format() >= StoreFormat.KEPT_IDS) {
+            addIds(now, cause, change);
+        }
         if (now != null) {
             change.setSize(now.getSize()).setLeaseId(now.getLeaseId()).addAllDigests(now.getDigestsList());
             if (now.getExtentsCount() == 1 && now.getExtents(0).getInline()) {
@@ -166,7 +175,8 @@ if (context.format() >= StoreFormat.KEPT_IDS) { addIds(now, cause, change); }
         }
         if (cause.removed() != null) {
             change.setRemovedVersionId(cause.removed().getVersionId())
-                    .setRemovedNullVersion(cause.removed().getVersioned() ? 0 : cause.removed().getVersion());
+                    .setRemovedNullVersion(
+                            cause.removed().getVersioned() ? 0 : cause.removed().getVersion());
         }
     }
 

@@ -34,14 +34,14 @@ public final class CurrentEntries {
     private final ExtentReferences references;
     private final ChangeFeedWriter changeFeed;
     private final NoncurrentVersions noncurrent;
-private final KeptIds keptIds;
+    private final KeptIds keptIds;
 
     public CurrentEntries(EntryContext context, ChangeFeedWriter changeFeed, ExtentReferences references) {
         this.context = context;
         this.references = references;
         this.changeFeed = changeFeed;
         this.noncurrent = new NoncurrentVersions(context);
-this.keptIds = new KeptIds(context, noncurrent);
+        this.keptIds = new KeptIds(context, noncurrent);
     }
 
     public ExtentReferences references() {
@@ -54,9 +54,11 @@ this.keptIds = new KeptIds(context, noncurrent);
         references.addAll(volume, entry);
     }
 
-    public KeptIds keptIds() { return keptIds; }
+    public KeptIds keptIds() {
+        return keptIds;
+    }
 
-public NoncurrentVersions noncurrent() {
+    public NoncurrentVersions noncurrent() {
         return noncurrent;
     }
 
@@ -165,7 +167,8 @@ public NoncurrentVersions noncurrent() {
         if (state == VersioningState.VERSIONING_STATE_UNVERSIONED) {
             return null;
         }
-        Entry marker = identify(volume, key, keptIds.withOriginalTimes(volume, key, VersionRecords.deleteMarker(context, enabled)));
+        Entry marker = identify(
+                volume, key, keptIds.withOriginalTimes(volume, key, VersionRecords.deleteMarker(context, enabled)));
         noncurrent.add(volume, key, marker);
         return marker;
     }
@@ -174,7 +177,9 @@ public NoncurrentVersions noncurrent() {
     private Entry identify(VolumeState volume, byte[] key, Entry entry) {
         String id = keptIds.of(volume, key);
         if (id.isEmpty()) {
-            return entry.getVersioned() ? VersionRecords.withId(entry, keptIds.unusedId(volume, key, entry.getVersion())) : entry;
+            return entry.getVersioned()
+                    ? VersionRecords.withId(entry, keptIds.unusedId(volume, key, entry.getVersion()))
+                    : entry;
         }
         keptIds.forget();
         Entry former = keptIds.displaced(volume, key, id);
@@ -183,7 +188,10 @@ public NoncurrentVersions noncurrent() {
             removeNoncurrent(volume, key, former);
         } else if (former != null) {
             noncurrent.remove(volume, key, former);
-            noncurrent.add(volume, key, VersionRecords.withId(former, keptIds.suffixedId(volume, key, former.getVersion(), id)));
+            noncurrent.add(
+                    volume,
+                    key,
+                    VersionRecords.withId(former, keptIds.suffixedId(volume, key, former.getVersion(), id)));
         }
         return VersionRecords.withId(entry, id);
     }
@@ -323,7 +331,7 @@ public NoncurrentVersions noncurrent() {
     public void put(VolumeState volume, byte[] key, Entry entry) {
         context.transaction().put(Family.HEAD, Keys.entry(volume.id, key), entry.toByteArray());
         volume.addId(entry);
-count(volume, key, 1, entry.getSize());
+        count(volume, key, 1, entry.getSize());
     }
 
     /**

@@ -42,7 +42,7 @@ public final class EntryQuota {
     private final EntryContext context;
     private final NoncurrentVersions noncurrent;
     private final KeptIds keptIds;
-private final VolumeState volume;
+    private final VolumeState volume;
     private final boolean applies;
 
     /** Those that are counted already. Only looked up. */
@@ -51,7 +51,7 @@ private final VolumeState volume;
     private long more;
 
     EntryQuota(EntryContext context, NoncurrentVersions noncurrent, KeptIds keptIds, VolumeState volume) {
-this.keptIds = keptIds;
+        this.keptIds = keptIds;
         this.context = context;
         this.noncurrent = noncurrent;
         this.volume = volume;

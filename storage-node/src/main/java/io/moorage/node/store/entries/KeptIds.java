@@ -7,16 +7,20 @@ import io.moorage.node.store.state.CommandContext;
 import io.moorage.node.store.state.VolumeState;
 import io.moorage.node.store.versions.NoncurrentVersions;
 import io.moorage.node.store.versions.ObjectLocks;
+import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Copy;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.Original;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.VersioningState;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class KeptIds {
     private static final byte[] NO_KEY = {};
 
-private final CommandContext context;
+    private final CommandContext context;
     private final NoncurrentVersions noncurrent;
 
     /** The key whose next version keeps the id of {@link #original}; empty if there is none. */
@@ -52,9 +56,14 @@ private final CommandContext context;
         forget();
         switch (command.getOperationCase()) {
             case PUT -> expect(command.getPut().getKey(), command.getPut().getPrecondition());
-            case COMPOSE -> expect(command.getCompose().getKey(), command.getCompose().getPrecondition());
-            case MAKE_DIRECTORY -> expect(command.getMakeDirectory().getKey(), command.getMakeDirectory().getPrecondition());
-            case DELETE -> expect(command.getDelete().getKey(), command.getDelete().getPrecondition());
+            case COMPOSE ->
+                expect(command.getCompose().getKey(), command.getCompose().getPrecondition());
+            case MAKE_DIRECTORY ->
+                expect(
+                        command.getMakeDirectory().getKey(),
+                        command.getMakeDirectory().getPrecondition());
+            case DELETE ->
+                expect(command.getDelete().getKey(), command.getDelete().getPrecondition());
             case COPY -> expect(command.getCopy());
             case COPY_AS_OF -> expect(command.getCopyAsOf().getCopy());
             default -> {}
@@ -81,7 +90,9 @@ private final CommandContext context;
     /** Gives the next version of a key the id of an earlier one, if the volume is a follower that rolls back. */
     public void expectRollback(VolumeState volume, byte[] key, Entry earlier) {
         if (isFollower(volume)) {
-            expect(key, Original.newBuilder().setVersionId(VersionIds.of(earlier)).build());
+            expect(
+                    key,
+                    Original.newBuilder().setVersionId(VersionIds.of(earlier)).build());
         }
     }
 
@@ -112,14 +123,17 @@ private final CommandContext context;
             throw Refusal.invalid(name + " cannot keep the version id " + id + ", because volume '"
                     + volume.spec.getName() + "' has no versioning; enable it first");
         }
-        if (noncurrent.select(volume, target, context.currentEntry(volume.id, target), VersionIds.selector(id)) != null) {
-            throw Refusal.of(ErrorCode.ERROR_CODE_ALREADY_EXISTS, name + " has a version with the id " + id + " already");
+        if (noncurrent.select(volume, target, context.currentEntry(volume.id, target), VersionIds.selector(id))
+                != null) {
+            throw Refusal.of(
+                    ErrorCode.ERROR_CODE_ALREADY_EXISTS, name + " has a version with the id " + id + " already");
         }
     }
 
     /** Returns the id that the next version of a key keeps; "" if the volume's versioning decides. */
     String of(VolumeState volume, byte[] key) {
-        return Arrays.equals(key, target) && volume.versioning(key, context.format()) != VersioningState.VERSIONING_STATE_UNVERSIONED
+        return Arrays.equals(key, target)
+                        && volume.versioning(key, context.format()) != VersioningState.VERSIONING_STATE_UNVERSIONED
                 ? original.getVersionId()
                 : "";
     }
@@ -148,14 +162,18 @@ private final CommandContext context;
      * the current one, and their times would make lifecycle rules delete that at once.
      */
     long replacedAtMs(VolumeState volume, byte[] key) {
-        return isRequired(volume, key) && original.getModifiedAtMs() > 0 ? original.getModifiedAtMs() : context.timeMs();
+        return isRequired(volume, key) && original.getModifiedAtMs() > 0
+                ? original.getModifiedAtMs()
+                : context.timeMs();
     }
 
     /** Gives the next delete marker of a key the times of its original, if it has one. */
     Entry withOriginalTimes(VolumeState volume, byte[] key, Entry marker) {
         Entry.Builder timed = marker.toBuilder();
-if (!of(volume, key).isEmpty()) { Originals.copyTimes(original, timed); }
-return timed.build();
+        if (!of(volume, key).isEmpty()) {
+            Originals.copyTimes(original, timed);
+        }
+        return timed.build();
     }
 
     /** Returns the id for an ordinary new version, once the key has no current one; "" stands for its position. */
@@ -176,7 +194,8 @@ return timed.build();
     }
 
     /** Returns the noncurrent version that must give up an id, which happens only in a follower. */
-    @Nullable Entry displaced(VolumeState volume, byte[] key, String id) {
+    @Nullable
+    Entry displaced(VolumeState volume, byte[] key, String id) {
         return isFollower(volume) ? holder(volume, key, id) : null;
     }
 
@@ -185,18 +204,25 @@ return timed.build();
     }
 
     /**
-     * Whether an entry is a former one that has arrived again. The other site must not be able to lift a lock, or to exchange locked bytes.
-     * So a protected version is superseded only by one with the same extents, and a lock that is no weaker. The id "null" says nothing
-     * about the content, so the null version needs the same extents too.
+     * Whether an entry is a former one that has arrived again, with other tags at most, or with a lock that is no weaker. The other site
+     * must not be able to destroy a version here, and the digests are only its word. So only equal extents prove equal bytes.
      */
     boolean supersedes(Entry next, Entry former) {
-        boolean needsSameExtents = !former.getVersioned() || ObjectLocks.isProtected(former.getLock(), context.timeMs());
         return next.getKind() == former.getKind()
                 && next.getModifiedAtMs() == former.getModifiedAtMs()
-                && next.getSize() == former.getSize()
+                && next.getExtentsList().equals(former.getExtentsList())
                 && next.getDigestsList().equals(former.getDigestsList())
+                && next.getContentType().equals(former.getContentType())
                 && next.getMetadataList().equals(former.getMetadataList())
-                && (!needsSameExtents || next.getExtentsList().equals(former.getExtentsList()))
+                && attributesOfBytes(next).equals(attributesOfBytes(former))
                 && ObjectLocks.covers(next.getLock(), former.getLock(), context.timeMs());
+    }
+
+    /** Returns the attributes that a reader needs to decrypt and verify the bytes. */
+    private static List<MetadataItem> attributesOfBytes(Entry entry) {
+        return entry.getAttributesList().stream()
+                .filter(item -> item.getName().equals(EntryEncryption.ATTRIBUTE)
+                        || item.getName().startsWith(StoreLimits.DIGEST_ATTRIBUTE_PREFIX))
+                .toList();
     }
 }

@@ -1,12 +1,12 @@
 package io.moorage.node.store.entries;
 
-import io.moorage.node.store.versions.ObjectLocks;
-import io.moorage.protocol.v1.ObjectLock;
-import io.moorage.protocol.VersionIds;
 import io.moorage.node.store.state.CommandContext;
+import io.moorage.node.store.versions.ObjectLocks;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Command;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Original;
 import io.moorage.protocol.v1.Precondition;
 import org.jspecify.annotations.NullMarked;
@@ -28,13 +28,20 @@ public final class Originals {
                         || command.getPut().getPrecondition().hasOriginal()
                         || command.getCompose().getPrecondition().hasOriginal()
                         || command.getMakeDirectory().getPrecondition().hasOriginal()
- || (format >= StoreFormat.KEPT_IDS && (command.getCopy().getTarget().hasOriginal() || command.getCopyAsOf().getCopy().getTarget().hasOriginal())));
+                        || (format >= StoreFormat.KEPT_IDS
+                                && (command.getCopy().getTarget().hasOriginal()
+                                        || command.getCopyAsOf()
+                                                .getCopy()
+                                                .getTarget()
+                                                .hasOriginal())));
     }
 
     /** Gives a new entry the times of its original, if its command names one. */
     public static void keepTimes(CommandContext context, Precondition target, Entry.Builder entry) {
         Original original = target.getOriginal();
-        if (context.keepsOriginals()) { copyTimes(original, entry); }
+        if (context.keepsOriginals()) {
+            copyTimes(original, entry);
+        }
         if (target.getReproduces()) {
             markRestored(context, entry);
         } else if (target.hasOriginal() && context.format() >= StoreFormat.RESTORE_TIMES) {
@@ -45,7 +52,8 @@ public final class Originals {
     static void copyTimes(Original original, Entry.Builder entry) {
         if (original.getModifiedAtMs() > 0) {
             entry.setModifiedAtMs(original.getModifiedAtMs())
-                    .setCreatedAtMs(original.getCreatedAtMs() > 0 ? original.getCreatedAtMs() : original.getModifiedAtMs());
+                    .setCreatedAtMs(
+                            original.getCreatedAtMs() > 0 ? original.getCreatedAtMs() : original.getModifiedAtMs());
         }
     }
 
@@ -65,7 +73,8 @@ public final class Originals {
 
     /** Whether two entries agree in the fields that only a copy keeps in a store format. */
     public static boolean agree(Entry one, Entry other, int format) {
-        return (format < StoreFormat.KEPT_IDS || VersionIds.of(one).equals(VersionIds.of(other))) && one.getModifiedAtMs() == other.getModifiedAtMs()
+        return (format < StoreFormat.KEPT_IDS || VersionIds.of(one).equals(VersionIds.of(other)))
+                && one.getModifiedAtMs() == other.getModifiedAtMs()
                 && one.getCreatedAtMs() == other.getCreatedAtMs()
                 && one.getRestoredAtMs() == other.getRestoredAtMs()
                 && one.getLock().equals(other.getLock());

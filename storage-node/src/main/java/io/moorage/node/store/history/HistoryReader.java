@@ -1,12 +1,11 @@
 package io.moorage.node.store.history;
 
-import io.moorage.protocol.format.StoreFormat;
-import io.moorage.node.store.entries.Originals;
 import com.dynatrace.hash4j.hashing.HashStream64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
+import io.moorage.node.store.entries.Originals;
 import io.moorage.node.store.extents.ExtentPages;
 import io.moorage.node.store.history.StateComparison.DifferingKey;
 import io.moorage.node.store.history.StateComparison.PageLimits;
@@ -17,6 +16,7 @@ import io.moorage.node.store.record.Keys;
 import io.moorage.node.store.state.EntryCursor;
 import io.moorage.node.store.state.HistoryWindow;
 import io.moorage.node.store.state.RetainedStates;
+import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Difference;
 import io.moorage.protocol.v1.DifferencePage;
 import io.moorage.protocol.v1.DifferenceQuery;

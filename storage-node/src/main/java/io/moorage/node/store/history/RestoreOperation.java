@@ -95,7 +95,8 @@ public final class RestoreOperation {
                         entry -> context.flat(volume.id, entry),
                         volume.retained(context.leaseMs()),
                         StateComparison.PRESENT,
-                        version, (one, other) -> !context.keepsOriginals() || Originals.agree(one, other, context.format()))
+                        version,
+                        (one, other) -> !context.keepsOriginals() || Originals.agree(one, other, context.format()))
                 .page(path, startAfter, new PageLimits(limit, MAX_RECORD_BYTES, limit * COMPARED_PER_RESTORED_KEY));
         return new StateComparison.Page(
                 page.keys().stream()
@@ -176,7 +177,7 @@ public final class RestoreOperation {
         }
         Entry restored = next.build();
         entries.references().addAll(volume, restored);
-entries.keptIds().expectRollback(volume, each.key(), each.to());
+        entries.keptIds().expectRollback(volume, each.key(), each.to());
         entries.replace(volume, each.key(), each.from(), restored, Cause.copiedFrom(each.key()));
     }
 

@@ -1,12 +1,10 @@
 package io.moorage.node.store.history;
 
-import java.util.function.BiPredicate;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.entries.ChangesPage;
-import io.moorage.node.store.entries.Originals;
 import io.moorage.node.store.record.EntryRecords;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
@@ -25,6 +23,7 @@ import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 

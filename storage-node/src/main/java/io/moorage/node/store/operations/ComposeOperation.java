@@ -13,7 +13,6 @@ import io.moorage.node.store.extents.ExtentPages;
 import io.moorage.node.store.record.EntryRecords;
 import io.moorage.node.store.record.Keys;
 import io.moorage.node.store.state.VolumeState;
-import io.moorage.node.store.versions.ObjectLocks;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Compose;

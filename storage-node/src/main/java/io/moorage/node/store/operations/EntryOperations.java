@@ -1,6 +1,5 @@
 package io.moorage.node.store.operations;
 
-import io.moorage.node.store.entries.EntryQuota;
 import com.google.common.collect.ImmutableRangeSet;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
@@ -10,6 +9,7 @@ import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.entries.ChangeFeedWriter.Cause;
 import io.moorage.node.store.entries.CurrentEntries;
 import io.moorage.node.store.entries.DefaultEncryption;
+import io.moorage.node.store.entries.EntryQuota;
 import io.moorage.node.store.entries.Originals;
 import io.moorage.node.store.entries.Preconditions;
 import io.moorage.node.store.extents.ExtentPages;
@@ -19,7 +19,6 @@ import io.moorage.node.store.record.Keys;
 import io.moorage.node.store.state.VolumeState;
 import io.moorage.node.store.trees.FileFields;
 import io.moorage.node.store.trees.MountedFiles;
-import io.moorage.node.store.versions.ObjectLocks;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.format.ExtentLists;
@@ -43,8 +42,6 @@ import java.util.List;
 
 /** Commands on one key: put, append, delete, make and remove a directory. */
 public final class EntryOperations {
-    /** Attributes with this prefix hold digests of the content. */
-    private static final String DIGEST_ATTRIBUTE_PREFIX = "digest.";
 
     private final OperationContext context;
     private final CurrentEntries entries;
@@ -219,8 +216,10 @@ public final class EntryOperations {
         Preconditions.check(delete.getPrecondition(), delete.getKey(), old);
         entries.checkReplaceable(volume, key, delete.getKey(), old);
         EntryQuota quota = entries.entryQuota(volume).delete(key, old);
-if (entries.keptIds().isRequired(volume, key)) { quota.check(); }
-if (!quota.fits()) {
+        if (entries.keptIds().isRequired(volume, key)) {
+            quota.check();
+        }
+        if (!quota.fits()) {
             // The key does not exist, and another marker would change nothing but the count.
             return EntryChange.getDefaultInstance();
         }
@@ -339,7 +338,7 @@ if (!quota.fits()) {
     static void clearDigests(Entry.Builder entry) {
         entry.clearDigests();
         List<MetadataItem> others = entry.getAttributesList().stream()
-                .filter(item -> !item.getName().startsWith(DIGEST_ATTRIBUTE_PREFIX))
+                .filter(item -> !item.getName().startsWith(StoreLimits.DIGEST_ATTRIBUTE_PREFIX))
                 .toList();
         if (others.size() < entry.getAttributesCount()) {
             entry.clearAttributes().addAllAttributes(others);

@@ -15,7 +15,6 @@ import io.moorage.node.store.state.EntryCursor;
 import io.moorage.node.store.state.VolumeState;
 import io.moorage.node.store.trees.FileFields;
 import io.moorage.node.store.trees.HardLinks;
-import io.moorage.node.store.versions.ObjectLocks;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.format.StoreFormat;

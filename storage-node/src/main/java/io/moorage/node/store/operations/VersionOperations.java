@@ -1,6 +1,5 @@
 package io.moorage.node.store.operations;
 
-import io.moorage.node.store.versions.VersionRecords;
 import io.moorage.node.store.command.KeyRules;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.entries.CurrentEntries;
@@ -8,8 +7,8 @@ import io.moorage.node.store.entries.Preconditions;
 import io.moorage.node.store.record.EntryRecords;
 import io.moorage.node.store.record.Keys;
 import io.moorage.node.store.state.VolumeState;
-import io.moorage.node.store.versions.NoncurrentVersions;
 import io.moorage.node.store.versions.ObjectLocks;
+import io.moorage.node.store.versions.VersionRecords;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.v1.DeleteVersion;
 import io.moorage.protocol.v1.Entry;

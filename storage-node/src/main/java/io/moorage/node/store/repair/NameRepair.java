@@ -200,8 +200,10 @@ final class NameRepair {
                 .setModifiedAtMs(change.getTimeMs())
                 .setLeaseId(change.getLeaseId());
         VersionRecords.assignId(entry, volume.getSpec().getVersioning() == VersioningState.VERSIONING_STATE_ENABLED);
-if (!change.getVersionId().isEmpty()) { entry.setVersioned(true).setVersionId(change.getVersionId()); }
-certain.guess(
+        if (!change.getVersionId().isEmpty()) {
+            entry.setVersioned(true).setVersionId(change.getVersionId());
+        }
+        certain.guess(
                 Family.HEAD,
                 key,
                 (entry.getKind() == EntryKind.ENTRY_KIND_DIRECTORY

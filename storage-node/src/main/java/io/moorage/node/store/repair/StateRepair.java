@@ -198,7 +198,7 @@ public final class StateRepair {
             return isLost;
         }
         volume.addLock(entry.getLock());
-volume.addId(entry);
+        volume.addId(entry);
         if (family == Family.HEAD) {
             CurrentEntries.count(volume, Keys.keyBytesOfEntry(key), 1, entry.getSize());
         } else {

@@ -94,7 +94,8 @@ public final class KeptEntries {
         }
         if (family == Family.VERSIONS) {
             Entry version = VersionRecords.entryOf(family, value);
-return Optional.of(kept(Keys.keyOfEntry(head), version, "the noncurrent version " + VersionRecords.show(version)));
+            return Optional.of(
+                    kept(Keys.keyOfEntry(head), version, "the noncurrent version " + VersionRecords.show(version)));
         }
         HistoryRecord earlier = HistoryRecord.parse(value);
         if (!earlier.wasCurrent(since) || !retained.includesAny(since, earlier.replacedAt())) {

@@ -1,7 +1,5 @@
 package io.moorage.node.store.scans;
 
-import io.moorage.node.store.versions.VersionReader;
-import io.moorage.protocol.VersionIds;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.moorage.node.kv.Family;
@@ -15,8 +13,10 @@ import io.moorage.node.store.extents.LostContent;
 import io.moorage.node.store.record.ExtentRecord;
 import io.moorage.node.store.record.ExtentRef;
 import io.moorage.node.store.record.Keys;
+import io.moorage.node.store.versions.VersionReader;
 import io.moorage.node.store.versions.VersionRecords;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.v1.CheckReferencesResponse;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.Extent;
@@ -278,20 +278,23 @@ public final class ReferenceCheck {
             logicalBytes += entry.getSize();
         } else if (family == Family.VERSIONS) {
             result.setVersions(result.getVersions() + 1);
-checkIndexed(record, entry);
+            checkIndexed(record, entry);
         } else {
             result.setHistory(result.getHistory() + 1);
         }
     }
 
     private void checkIndexed(byte[] record, Entry version) {
-String id = version.getVersionId();
-if (!id.isEmpty() && new VersionReader(reader, volume.getId()).find(Keys.keyBytesOfEntry(Keys.entryOfVersion(record)), VersionIds.selector(id)).isEmpty()) {
-fault("the version at position %d is not found by its id %s", version.getVersion(), id);
-}
-}
+        String id = version.getVersionId();
+        if (!id.isEmpty()
+                && new VersionReader(reader, volume.getId())
+                        .find(Keys.keyBytesOfEntry(Keys.entryOfVersion(record)), VersionIds.selector(id))
+                        .isEmpty()) {
+            fault("the version at position %d is not found by its id %s", version.getVersion(), id);
+        }
+    }
 
-private void checkBytes(Extent extent) {
+    private void checkBytes(Extent extent) {
         if (!extent.getInline()) {
             return;
         }

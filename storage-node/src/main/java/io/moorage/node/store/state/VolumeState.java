@@ -1,15 +1,15 @@
 package io.moorage.node.store.state;
 
-import io.moorage.protocol.v1.Entry;
-import io.moorage.protocol.VersionIds;
 import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.ByteString;
 import io.moorage.node.store.command.Refusal;
 import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.ChangeFeed;
 import io.moorage.protocol.v1.CloneProgress;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ExtentPlacement;
 import io.moorage.protocol.v1.FormPolicy;
 import io.moorage.protocol.v1.HistoryHorizon;
@@ -138,7 +138,7 @@ public final class VolumeState {
         noncurrentVersions = usage.getKeptVersions();
         noncurrentBytes = usage.getKeptBytes();
         complianceUntilMs = volume.getComplianceUntilMs();
-greatestKeptId = volume.getGreatestKeptId();
+        greatestKeptId = volume.getGreatestKeptId();
         legalHolds = volume.getLegalHolds();
         horizon = volume.hasHistoryHorizon() ? volume.getHistoryHorizon() : null;
         replication = volume.getReplication();
@@ -218,7 +218,8 @@ greatestKeptId = volume.getGreatestKeptId();
                         .setHiddenEntries(hiddenEntries)
                         .setKeptVersions(noncurrentVersions)
                         .setKeptBytes(noncurrentBytes))
-                .setComplianceUntilMs(complianceUntilMs).setGreatestKeptId(greatestKeptId)
+                .setComplianceUntilMs(complianceUntilMs)
+                .setGreatestKeptId(greatestKeptId)
                 .setLegalHolds(legalHolds)
                 .setSharedInline(sharedInline)
                 .setFormRevision(formRevision)

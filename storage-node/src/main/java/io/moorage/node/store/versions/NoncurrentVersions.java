@@ -1,9 +1,5 @@
 package io.moorage.node.store.versions;
 
-import io.moorage.protocol.format.StoreFormat;
-import java.util.function.Consumer;
-import java.util.SortedSet;
-import io.moorage.protocol.VersionIds;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
 import io.moorage.node.kv.KeyValueReader.Cursor;
@@ -12,10 +8,14 @@ import io.moorage.node.store.record.Invariant;
 import io.moorage.node.store.record.Keys;
 import io.moorage.node.store.state.CommandContext;
 import io.moorage.node.store.state.VolumeState;
+import io.moorage.protocol.VersionIds;
+import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.VersionSelector;
 import java.nio.ByteBuffer;
+import java.util.SortedSet;
+import java.util.function.Consumer;
 
 /**
  * The versions that S3 versioning keeps of a key besides its current entry: replaced ones, and delete markers, which may be the
@@ -43,8 +43,8 @@ public final class NoncurrentVersions {
                             ByteBuffer.allocate(8).putLong(entry.getVersion()).array());
         }
         editIndex(volume, key, entry, positions -> positions.add(entry.getVersion()));
-volume.addId(entry);
-volume.noncurrentVersions++;
+        volume.addId(entry);
+        volume.noncurrentVersions++;
         volume.noncurrentBytes += entry.getSize();
         volume.dirty = true;
     }
@@ -62,20 +62,24 @@ volume.noncurrentVersions++;
             context.transaction().delete(Family.VERSIONS, Keys.nullVersion(volume.id, key));
         }
         editIndex(volume, key, entry, positions -> positions.remove(entry.getVersion()));
-volume.noncurrentVersions--;
+        volume.noncurrentVersions--;
         volume.noncurrentBytes -= entry.getSize();
         volume.dirty = true;
     }
 
     private void editIndex(VolumeState volume, byte[] key, Entry entry, Consumer<SortedSet<Long>> change) {
         if (!entry.getVersionId().isEmpty()) {
-            VersionIndex.edit(context.transaction(), VersionIndex.recordKey(volume.id, key, entry.getVersionId()), change, (record, value) -> {
-                if (value == null) {
-                    context.transaction().delete(Family.VERSIONS, record);
-                } else {
-                    context.transaction().put(Family.VERSIONS, record, value);
-                }
-            });
+            VersionIndex.edit(
+                    context.transaction(),
+                    VersionIndex.recordKey(volume.id, key, entry.getVersionId()),
+                    change,
+                    (record, value) -> {
+                        if (value == null) {
+                            context.transaction().delete(Family.VERSIONS, record);
+                        } else {
+                            context.transaction().put(Family.VERSIONS, record, value);
+                        }
+                    });
         }
     }
 
@@ -90,7 +94,10 @@ volume.noncurrentVersions--;
     /** Whether a key without a current entry gets one if this version is removed. */
     public boolean isRevivedWithout(VolumeState volume, byte[] key, Entry removed) {
         try (Cursor cursor = context.transaction()
-                .range(Family.VERSIONS, Keys.version(volume.id, key, Long.MAX_VALUE), Keys.nullVersion(volume.id, key))) {
+                .range(
+                        Family.VERSIONS,
+                        Keys.version(volume.id, key, Long.MAX_VALUE),
+                        Keys.nullVersion(volume.id, key))) {
             if (cursor.valid() && EntryRecords.parse(cursor.value()).getVersion() == removed.getVersion()) {
                 cursor.next();
             }
@@ -100,7 +107,9 @@ volume.noncurrentVersions--;
 
     /** Like the other {@code select}, for the present command. Replicas of earlier store formats cannot read the selector's id. */
     public Entry select(VolumeState volume, byte[] key, Entry current, VersionSelector selector) {
-        VersionSelector known = context.format() >= StoreFormat.KEPT_IDS ? selector : selector.toBuilder().clearId().build();
+        VersionSelector known = context.format() >= StoreFormat.KEPT_IDS
+                ? selector
+                : selector.toBuilder().clearId().build();
         return select(context.transaction(), volume.id, key, current, known);
     }
 
@@ -112,7 +121,9 @@ volume.noncurrentVersions--;
     public static Entry select(
             KeyValueReader reader, long volume, byte[] key, Entry current, VersionSelector selector) {
         if (selector.hasId() && !selector.getId().equals(VersionIds.NULL)) {
-            return current != null && VersionIds.selects(selector, current) ? current : withId(reader, volume, key, selector.getId());
+            return current != null && VersionIds.selects(selector, current)
+                    ? current
+                    : withId(reader, volume, key, selector.getId());
         }
         return switch (selector.hasId() ? VersionSelector.WhichCase.NULL_VERSION : selector.getWhichCase()) {
             case VERSION ->
@@ -121,7 +132,7 @@ volume.noncurrentVersions--;
                         : get(reader, volume, key, selector.getVersion());
             case NULL_VERSION ->
                 current != null && !current.getVersioned() ? current : nullVersion(reader, volume, key);
-            
+
             case WHICH_NOT_SET -> current;
         };
     }
@@ -142,7 +153,7 @@ volume.noncurrentVersions--;
 
     private static Entry get(KeyValueReader reader, long volume, byte[] key, long version) {
         // The other records are notes.
-byte[] record = version <= 0 ? null : reader.get(Family.VERSIONS, Keys.version(volume, key, version));
+        byte[] record = version <= 0 ? null : reader.get(Family.VERSIONS, Keys.version(volume, key, version));
         return record == null ? null : EntryRecords.parse(record);
     }
 
@@ -159,8 +170,8 @@ byte[] record = version <= 0 ? null : reader.get(Family.VERSIONS, Keys.version(v
 
     /** Returns the newest noncurrent version or delete marker, or null. */
     static Entry newest(KeyValueReader reader, long volume, byte[] key) {
-        try (Cursor cursor =
-                reader.range(Family.VERSIONS, Keys.version(volume, key, Long.MAX_VALUE), Keys.nullVersion(volume, key))) {
+        try (Cursor cursor = reader.range(
+                Family.VERSIONS, Keys.version(volume, key, Long.MAX_VALUE), Keys.nullVersion(volume, key))) {
             return cursor.valid() ? EntryRecords.parse(cursor.value()) : null;
         }
     }

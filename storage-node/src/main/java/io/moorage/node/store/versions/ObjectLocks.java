@@ -61,7 +61,8 @@ public final class ObjectLocks {
                 throw Refusal.because(
                         governance
                                 ? RefusalReason.REFUSAL_REASON_GOVERNANCE_RETENTION
-                                : RefusalReason.REFUSAL_REASON_COMPLIANCE_RETENTION, VersionRecords.show(entry),
+                                : RefusalReason.REFUSAL_REASON_COMPLIANCE_RETENTION,
+                        VersionRecords.show(entry),
                         KeyRules.show(key),
                         lock.getRetainUntilMs());
             }
@@ -80,7 +81,8 @@ public final class ObjectLocks {
         boolean bypassed = lock.getMode() == RetentionMode.RETENTION_MODE_GOVERNANCE && bypassGovernance;
         if (isRetained(lock, nowMs) && weaker && !bypassed) {
             throw Refusal.because(
-                    RefusalReason.REFUSAL_REASON_WEAKER_RETENTION, VersionRecords.show(entry),
+                    RefusalReason.REFUSAL_REASON_WEAKER_RETENTION,
+                    VersionRecords.show(entry),
                     KeyRules.show(key),
                     lock.getRetainUntilMs());
         }
@@ -93,14 +95,10 @@ public final class ObjectLocks {
         }
     }
 
-    /** Whether a legal hold or a retention is in force. */
-    public static boolean isProtected(ObjectLock lock, long nowMs) {
-        return lock.getLegalHold() || isRetained(lock, nowMs);
-    }
-
     /** Whether a lock forbids all that a former one forbids now. */
     public static boolean covers(ObjectLock next, ObjectLock former, long nowMs) {
-        boolean isAsStrict = next.getMode() == former.getMode() || next.getMode() == RetentionMode.RETENTION_MODE_COMPLIANCE;
+        boolean isAsStrict =
+                next.getMode() == former.getMode() || next.getMode() == RetentionMode.RETENTION_MODE_COMPLIANCE;
         return (next.getLegalHold() || !former.getLegalHold())
                 && (!isRetained(former, nowMs) || (isAsStrict && next.getRetainUntilMs() >= former.getRetainUntilMs()));
     }
@@ -111,6 +109,7 @@ public final class ObjectLocks {
 
     private static Refusal locked(String key, Entry entry, String why) {
         return Refusal.of(
-                ErrorCode.ERROR_CODE_LOCKED, "version " + VersionRecords.show(entry) + " of " + KeyRules.show(key) + " " + why);
+                ErrorCode.ERROR_CODE_LOCKED,
+                "version " + VersionRecords.show(entry) + " of " + KeyRules.show(key) + " " + why);
     }
 }

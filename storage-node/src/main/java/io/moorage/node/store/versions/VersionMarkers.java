@@ -27,7 +27,8 @@ public final class VersionMarkers {
 
     /** Returns the position below which the versions of a key follow the one with an id. The reader shows the version {@code applied}. */
     public static long resolve(KeyValueReader reader, Volume volume, long applied, String key, String id) {
-        Optional<Entry> present = new VersionReader(reader, volume.getId()).find(Keys.utf8(key), VersionIds.selector(id));
+        Optional<Entry> present =
+                new VersionReader(reader, volume.getId()).find(Keys.utf8(key), VersionIds.selector(id));
         if (present.isPresent()) {
             return present.get().getVersion();
         }
@@ -46,7 +47,9 @@ public final class VersionMarkers {
                 for (; changes.valid() && read++ < MAX_CHANGES; changes.next()) {
                     Change change = Invariant.parse("a change", Change.parser(), changes.value());
                     long removed = Math.max(change.getRemovedVersion(), change.getRemovedNullVersion());
-                    if (removed > 0 && change.getKey().equals(key) && VersionIds.removedBy(change).equals(id)) {
+                    if (removed > 0
+                            && change.getKey().equals(key)
+                            && VersionIds.removedBy(change).equals(id)) {
                         return removed;
                     }
                 }

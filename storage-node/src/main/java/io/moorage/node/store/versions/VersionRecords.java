@@ -1,6 +1,5 @@
 package io.moorage.node.store.versions;
 
-import io.moorage.protocol.VersionIds;
 import com.google.common.primitives.Longs;
 import io.moorage.node.kv.Family;
 import io.moorage.node.kv.KeyValueReader;
@@ -8,6 +7,7 @@ import io.moorage.node.store.record.EntryRecords;
 import io.moorage.node.store.record.HistoryRecord;
 import io.moorage.node.store.record.Keys;
 import io.moorage.node.store.state.CommandContext;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.VersioningState;
@@ -59,7 +59,10 @@ public final class VersionRecords {
 
     /** Returns an entry as it is stored when it is written as the current one. It loses the id of the entry that it was made from. */
     public static Entry asCurrent(Entry entry, boolean enabled) {
-        return entry.getVersioned() == enabled && entry.getVersionId().isEmpty() && entry.getCurrentSince() == 0 && entry.getReplacedAtMs() == 0
+        return entry.getVersioned() == enabled
+                        && entry.getVersionId().isEmpty()
+                        && entry.getCurrentSince() == 0
+                        && entry.getReplacedAtMs() == 0
                 ? entry
                 : assignId(entry.toBuilder(), enabled)
                         .clearCurrentSince()
@@ -118,8 +121,12 @@ public final class VersionRecords {
         long volume = Keys.volumeOf(recordKey);
         byte[] key = Keys.keyBytesOfEntry(Keys.entryOfVersion(recordKey));
         if (VersionIndex.isRecord(recordKey)) {
-            VersionIndex.edit(store, recordKey,
-                    positions -> positions.removeIf(position -> store.get(Family.VERSIONS, recordKey(volume, key, position)) == null), writer);
+            VersionIndex.edit(
+                    store,
+                    recordKey,
+                    positions -> positions.removeIf(
+                            position -> store.get(Family.VERSIONS, recordKey(volume, key, position)) == null),
+                    writer);
         } else if (!isVersion(recordKey)) {
             if (store.get(Family.VERSIONS, recordKey(volume, key, Longs.fromByteArray(value))) == null) {
                 writer.accept(recordKey, null);
@@ -129,7 +136,11 @@ public final class VersionRecords {
             if (!entry.getVersioned()) {
                 writer.accept(Keys.nullVersion(volume, key), Longs.toByteArray(entry.getVersion()));
             } else if (!entry.getVersionId().isEmpty()) {
-                VersionIndex.edit(store, VersionIndex.recordKey(volume, key, entry.getVersionId()), positions -> positions.add(entry.getVersion()), writer);
+                VersionIndex.edit(
+                        store,
+                        VersionIndex.recordKey(volume, key, entry.getVersionId()),
+                        positions -> positions.add(entry.getVersion()),
+                        writer);
             }
         }
     }
