@@ -33,7 +33,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public record BackupChoice(Map<String, StoredBackup> backups, List<String> shortfalls) {
     /** These bound the search for unreadable backups, which only improves a message. */
-    private static final int MAX_TOP_BYTES = 1024;
+    private static final int MAX_TOP_BYTES = 1536;
 
     private static final int MAX_SEARCHED_TREES = 100_000;
     private static final Duration MAX_SEARCH_TIME = Duration.ofSeconds(10);

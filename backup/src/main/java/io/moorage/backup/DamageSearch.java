@@ -1,7 +1,7 @@
 package io.moorage.backup;
 
 import com.google.common.collect.Lists;
-import io.moorage.backup.TreeReader.KeyedNode;
+import io.moorage.backup.SavedVersions.SavedVersion;
 import io.moorage.backup.repository.PackMaintenance;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.SteppedWork;
@@ -106,15 +106,15 @@ final class DamageSearch {
     }
 
     private SteppedWork walk(StoredBackup backup, Consumer<String> onDamagedKey) throws IOException {
-        TreeReader saved = TreeReader.of(repository, backup, "", onDamagedKey);
+        SavedVersions saved = new SavedVersions(repository, backup, "", onDamagedKey);
         return pace -> {
             for (StepLimit limit = new StepLimit();
                     !limit.isReached() && saved.peek().isPresent();
                     saved.advance()) {
                 limit.count(0);
-                KeyedNode next = saved.peek().orElseThrow();
+                SavedVersion next = saved.peek().orElseThrow();
                 if (!hasContent(next.node())) {
-                    onDamagedKey.accept(next.key());
+                    onDamagedKey.accept(next.describe());
                 }
             }
             if (saved.peek().isPresent()) {

@@ -2,6 +2,7 @@ package io.moorage.backup;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.moorage.backup.SavedVersions.SavedVersion;
 import io.moorage.backup.repository.Repository;
 import io.moorage.client.CallOptions;
 import io.moorage.client.MoorageException;
@@ -11,10 +12,15 @@ import io.moorage.client.volume.FileBatches.SmallFile;
 import io.moorage.client.volume.VolumeStore;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.FirstVersions;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.tasks.Pace;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.ObjectLock;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.v1.Retention;
+import io.moorage.protocol.v1.VersionSelector;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -32,18 +38,55 @@ import java.util.concurrent.atomic.AtomicLong;
 final class EntryWriter {
     static final CallOptions OPTIONS = CallOptions.DEFAULT.withDeadline(Duration.ofSeconds(60));
 
-    /** @param precondition about the entry that the volume has */
-    record Write(String key, TreeNode node, Precondition precondition, long linkTag) {
+    /**
+     * @param precondition about the entry that the volume has
+     * @param versionId the id that the version keeps; "": the volume's versioning decides
+     * @param isCurrent whether the backup has it as the current entry
+     */
+    record Write(
+            String key, TreeNode node, Precondition precondition, long linkTag, String versionId, boolean isCurrent) {
         Write(String key, TreeNode node, Precondition precondition) {
             this(key, node, precondition, node.linkTag());
+        }
+
+        Write(String key, TreeNode node, Precondition precondition, long linkTag) {
+            this(key, node, precondition, linkTag, "", true);
         }
 
         Write {
             precondition = precondition.toBuilder()
                     .setReproduces(true)
-                    .setOriginal(node.original())
+                    .setOriginal(node.original().toBuilder().setVersionId(versionId))
                     .setLinkTag(linkTag)
                     .build();
+        }
+
+        /** Writes a version with its id. */
+        static Write ofVersion(SavedVersion version) {
+            TreeNode node = version.node();
+            return new Write(
+                    version.key(),
+                    node,
+                    Precondition.getDefaultInstance(),
+                    node.linkTag(),
+                    node.versionId(),
+                    version.isCurrent());
+        }
+
+        Write with(Precondition other) {
+            return new Write(key, node, other, linkTag, versionId, isCurrent);
+        }
+
+        boolean keepsId() {
+            return !versionId.isEmpty();
+        }
+
+        /** A version that keeps its id also keeps its ETag. */
+        List<MetadataItem> attributes(Entry saved) {
+            return keepsId()
+                    ? FirstVersions.addTo(
+                            saved.toBuilder().setVersion(node.version()).build())
+                    : saved.getAttributesList();
         }
     }
 
@@ -89,7 +132,12 @@ final class EntryWriter {
         List<Write> directories = new ArrayList<>();
         List<Write> small = new ArrayList<>();
         for (Write each : writes) {
-            if (each.node.isDirectory()) {
+            if (!each.isCurrent && each.node.isDeleteMarker()) {
+                puts.add(workers.submit(0, () -> {
+                    putMarker(each);
+                    return null;
+                }));
+            } else if (each.key.endsWith("/")) {
                 directories.add(each);
             } else if (Workers.isSmall(each.node.size())) {
                 small.add(each);
@@ -106,6 +154,37 @@ final class EntryWriter {
         return puts;
     }
 
+    /** Writes a delete marker in the calling thread. */
+    void putMarker(Write write) {
+        try {
+            if (write.key.endsWith("/")) {
+                store.versions().deleteDirectoryMarker(write.key, write.precondition, OPTIONS);
+            } else {
+                store.delete(write.key, write.precondition, OPTIONS);
+            }
+        } catch (MoorageException e) {
+            listener.refused(write, e);
+            return;
+        }
+        listener.written(write);
+    }
+
+    /** Gives the restored version of a directory its saved lock, which the command that makes a directory cannot carry. Idempotent. */
+    void lockDirectory(String key, TreeNode node) {
+        ObjectLock lock = remaining(node.entry().getLock());
+        VersionSelector version = VersionIds.selector(node.versionId());
+        if (lock.getRetainUntilMs() != 0) {
+            Retention retention = Retention.newBuilder()
+                    .setMode(lock.getMode())
+                    .setRetainUntilMs(lock.getRetainUntilMs())
+                    .build();
+            store.versions().setRetention(key, version, retention, false, OPTIONS);
+        }
+        if (lock.getLegalHold()) {
+            store.versions().setLegalHold(key, version, true, OPTIONS);
+        }
+    }
+
     private Void putDirectories(List<Write> batch) {
         List<DirectoryOptions> directories = new ArrayList<>();
         Map<String, Write> unrefused = new HashMap<>();
@@ -115,7 +194,7 @@ final class EntryWriter {
                     write.key,
                     entry.getContentType(),
                     entry.getMetadataList(),
-                    entry.getAttributesList(),
+                    write.attributes(entry),
                     write.precondition,
                     entry.getPosix()));
             unrefused.put(write.key, write);
@@ -125,6 +204,7 @@ final class EntryWriter {
                         directories,
                         OPTIONS,
                         (directory, failure) -> listener.refused(unrefused.remove(directory.key()), failure));
+        unrefused.values().stream().filter(Write::keepsId).forEach(write -> lockDirectory(write.key, write.node));
         unrefused.values().forEach(listener::written);
         return null;
     }
@@ -194,8 +274,8 @@ final class EntryWriter {
                         entry.getMetadataList(),
                         write.precondition,
                         entry::getDigestsList,
-                        entry::getAttributesList,
-                        remaining(entry.getLock()))
+                        () -> write.attributes(entry),
+                        write.keepsId() ? entry.getLock() : remaining(entry.getLock()))
                 .withKeyName(EntryEncryption.keyName(entry.getAttributesList()))
                 .withPosix(entry.getPosix());
     }

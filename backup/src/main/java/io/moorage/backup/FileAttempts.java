@@ -41,18 +41,17 @@ public final class FileAttempts {
     }
 
     /**
-     * Returns what is read from a listed file; null if the file cannot be read.
+     * Returns what is read from a listed version; null if it cannot be read or was deleted.
      *
      * @throws MoorageException if the whole volume or its old state cannot be read
      */
-    <T> @Nullable T read(String key, Reading<T> reading) throws IOException, InterruptedException {
+    <T> @Nullable T read(ListedVersion listed, Reading<T> reading) throws IOException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
-            try (EntryReader reader = store.open(key, state)
-                    .orElseThrow(() -> new IOException("'" + key + "' is listed and does not exist"))) {
-                return reading.from(reader);
+            try (EntryReader reader = listed.open(store, state).orElse(null)) {
+                return reader == null ? null : reading.from(reader);
             } catch (MoorageException e) {
                 if (attempt == ATTEMPTS || (isAboutData(e) && attempt > 1 && !isPatient())) {
-                    checkIsAboutFile(e, store, key, state);
+                    checkIsAboutFile(e, store, listed.entry().getKey(), state);
                     return null;
                 }
                 if (!isAboutData(e) || isPatient()) {

@@ -4,7 +4,9 @@ import com.google.common.io.BaseEncoding;
 import com.google.protobuf.ByteString;
 import io.moorage.backup.EntryWriter.Write;
 import io.moorage.backup.RestoreReport.Outcome;
+import io.moorage.backup.SavedVersions.SavedVersion;
 import io.moorage.backup.TreeReader.KeyedNode;
+import io.moorage.backup.VersionRestore.Fate;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.client.CallOptions;
@@ -14,11 +16,14 @@ import io.moorage.client.RangeInputStream;
 import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.BulkCrypto;
 import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.FirstVersions;
+import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tasks.Pace;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.v1.VersioningState;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.DigestOutputStream;
@@ -40,6 +45,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * interrupted restore continues by running again with the same base, and reports the same keys as if it had not been interrupted.
  * A file without a SHA-256 must be read to be compared, so {@link EqualContents} notes what is known to be equal.
  *
+ * <p>First of all, a {@link VersionRestore} brings back the saved versions of the keys that have no entry in the base.
+ *
  * <p>Deletions come last, and only if the backup is whole: a key that a damaged or incomplete backup lacks may have existed.
  * See docs/development/design/backups.md.
  */
@@ -49,8 +56,14 @@ public final class InPlaceRestore implements VolumeCopy {
      * @param prefix only the keys that it {@linkplain io.moorage.protocol.KeyPrefixes#covers covers} are written or deleted; "": all
      * @param deletes whether to delete keys that the backup does not have
      * @param baseVersion version of the snapshot; 0: the present state, for a dry run
+     * @param storeFormat of the volume's home group
      */
-    public record Options(String prefix, boolean deletes, boolean isDryRun, long baseVersion) {}
+    public record Options(String prefix, boolean deletes, boolean isDryRun, long baseVersion, int storeFormat) {
+        /** For a group in the newest format. */
+        public Options(String prefix, boolean deletes, boolean isDryRun, long baseVersion) {
+            this(prefix, deletes, isDryRun, baseVersion, StoreFormat.NEWEST);
+        }
+    }
 
     private final Repository repository;
     private final StoredBackup backup;
@@ -71,7 +84,15 @@ public final class InPlaceRestore implements VolumeCopy {
     /** Sizes of the saved entries that need no write. */
     private final AtomicLong unwrittenBytes = new AtomicLong();
 
-    /** Null until the first step. Deleting is a second pass over the keys. */
+    /** Sizes of the noncurrent versions that have been handled. */
+    private final AtomicLong noncurrentBytes = new AtomicLong();
+
+    /** Null before the first step, and if the backup has no versions. */
+    private volatile VersionRestore versions;
+
+    private boolean hasBegun;
+
+    /** Null until the versions are restored. Deleting is a second pass over the keys. */
     private Pass pass;
 
     private boolean isDeleting;
@@ -124,8 +145,15 @@ public final class InPlaceRestore implements VolumeCopy {
 
     @Override
     public boolean step(Pace pace) throws IOException, InterruptedException {
-        if (pass == null) {
+        if (!hasBegun) {
+            hasBegun = true;
             log.load();
+            versions = beginVersions();
+        }
+        if (pass == null) {
+            if (versions != null && versions.step(pace)) {
+                return true;
+            }
             pass = beginPass();
         }
         boolean hasMore = isDeleting ? deleteNext() : writeOrBeginDeleting(pace);
@@ -137,6 +165,44 @@ public final class InPlaceRestore implements VolumeCopy {
             }
         }
         return hasMore;
+    }
+
+    /** A volume that cannot take the versions still gets a dry run of them, which counts them. */
+    private VersionRestore beginVersions() throws IOException {
+        if (backup.tag(VolumeBackup.VERSIONING).isEmpty()) {
+            return null;
+        }
+        // With suspended versioning, a client's write would destroy a restored null version.
+        boolean canWrite = options.storeFormat >= StoreFormat.KEPT_IDS
+                && store.replication().read().getSpec().getVersioning() == VersioningState.VERSIONING_STATE_ENABLED;
+        SavedVersions saved = new SavedVersions(repository, backup, options.prefix, directory -> {
+            // The next pass reports the directories of current entries.
+            if (directory.endsWith(VersionNames.describe("", "*"))) {
+                report.add(Outcome.DAMAGED, directory);
+            }
+        });
+        return new VersionRestore(
+                repository,
+                backup,
+                saved,
+                store,
+                options.prefix,
+                new VersionRestore.InUse(asOfBase, options.isDryRun || !canWrite),
+                workers,
+                (version, fate) -> countVersion(version, fate == Fate.WRITTEN && !canWrite ? Fate.PASSED_OVER : fate));
+    }
+
+    /** Counts a noncurrent version. The next pass compares each current entry, and reports it. */
+    private void countVersion(SavedVersion version, Fate fate) {
+        if (version.isCurrent()) {
+            return;
+        }
+        noncurrentBytes.addAndGet(version.node().size());
+        switch (fate) {
+            case WRITTEN, PRESENT -> report.addKeptVersion();
+            case PASSED_OVER -> report.addLeftOutVersion();
+            case DAMAGED -> report.add(Outcome.DAMAGED, version.describe());
+        }
     }
 
     private boolean writeOrBeginDeleting(Pace pace) throws IOException, InterruptedException {
@@ -157,7 +223,11 @@ public final class InPlaceRestore implements VolumeCopy {
 
     @Override
     public long doneBytes() {
-        return unwrittenBytes.get() + writer.doneBytes();
+        VersionRestore first = versions;
+        // Both passes count a current entry that the first one has written.
+        return Math.max(
+                first == null ? 0 : first.doneBytes(),
+                noncurrentBytes.get() + unwrittenBytes.get() + writer.doneBytes());
     }
 
     @Override
@@ -315,11 +385,11 @@ public final class InPlaceRestore implements VolumeCopy {
 
     /** A file that was saved plain gets the default encryption of the volume when it is restored. */
     private static boolean hasSameAttributes(Entry saved, Entry present) {
-        List<MetadataItem> attributes = new ArrayList<>(present.getAttributesList());
+        List<MetadataItem> attributes = new ArrayList<>(FirstVersions.removeFrom(present.getAttributesList()));
         if (EntryEncryption.find(saved.getAttributesList()).isEmpty() && !EntryEncryption.isSealed(attributes)) {
             EntryEncryption.find(attributes).ifPresent(attributes::remove);
         }
-        return attributes.equals(saved.getAttributesList());
+        return attributes.equals(FirstVersions.removeFrom(saved.getAttributesList()));
     }
 
     private static Precondition unchangedSince(Optional<Entry> former) {
@@ -346,6 +416,7 @@ public final class InPlaceRestore implements VolumeCopy {
         }
         boolean isSame = node.size() == 0
                 || isSameVolume && node.hasVersionOf(entry)
+                || (!entry.getVersionId().isEmpty() && node.isSameVersion(entry))
                 || saved.getDigestsList().stream()
                         .anyMatch(digest -> digest.getAlgorithm().equals("sha-256"));
         if (!isSame) {

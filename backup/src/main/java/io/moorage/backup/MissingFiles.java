@@ -8,7 +8,6 @@ import io.moorage.backup.repository.BlobType;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.objectstore.RepositoryException;
-import io.moorage.protocol.KeyPrefixes;
 import io.moorage.protocol.v1.Entry;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -25,8 +24,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The files that a backup lacks, because they could not be read. The backup has their keys in the file {@code VOLUME.missing}, as one JSON
- * string per line. Only the first keys stay in memory. Thread-safe.
+ * The files and noncurrent versions that a backup lacks, because they could not be read. The backup has their names in the file
+ * {@code VOLUME.missing}, as one JSON string per line. Only the first keys stay in memory. Thread-safe.
  */
 @NullMarked
 public final class MissingFiles {
@@ -123,7 +122,7 @@ public final class MissingFiles {
     private static void forEach(InputStream list, String prefix, Consumer<String> action) throws IOException {
         try (JsonParser keys = JSON.createParser(list)) {
             for (String key = keys.nextTextValue(); key != null; key = keys.nextTextValue()) {
-                if (KeyPrefixes.covers(prefix, key)) {
+                if (VersionNames.isCovered(prefix, key)) {
                     action.accept(key);
                 }
             }

@@ -88,9 +88,9 @@ final class ProgressLog {
         ahead.addAll(files.summarize(earlier));
     }
 
-    /** Returns the hash that an earlier attempt has noted for a piece. For one thread, which asks in the order of keys and offsets. */
+    /** Returns the hash that an earlier attempt has noted for a piece. For one thread, which asks in the order of keys, versions and offsets. */
     Optional<String> find(Entry file, long offset, long length) throws IOException {
-        moveTo(new Position(file.getKey(), offset));
+        moveTo(new Position(VersionNames.position(file), offset));
         if (loaded.isEmpty()) {
             return Optional.empty();
         }
@@ -138,7 +138,7 @@ final class ProgressLog {
      */
     void add(Entry file, long offset, long length, String hash) throws IOException {
         Note note = new Note(
-                new Position(file.getKey(), offset),
+                new Position(VersionNames.position(file), offset),
                 ByteString.copyFrom(fingerprint(file, offset, length)).concat(ByteString.fromHex(hash)));
         Instant now = clock.instant();
         boolean isDue;

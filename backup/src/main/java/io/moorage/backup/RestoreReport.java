@@ -36,6 +36,8 @@ public final class RestoreReport {
     private final Map<Outcome, Tally> tallies = new EnumMap<>(Outcome.class);
 
     private long unread;
+    private long keptVersions;
+    private long leftOutVersions;
 
     RestoreReport() {
         for (Outcome outcome : Outcome.values()) {
@@ -51,6 +53,24 @@ public final class RestoreReport {
                 tally.keys.add(key);
             }
         }
+    }
+
+    synchronized void addKeptVersion() {
+        keptVersions++;
+    }
+
+    synchronized void addLeftOutVersion() {
+        leftOutVersions++;
+    }
+
+    /** Returns how many of the backup's noncurrent versions and delete markers the volume has, or would get. */
+    public synchronized long keptVersions() {
+        return keptVersions;
+    }
+
+    /** Returns how many it lacks, because it has later versions of their keys or cannot keep ids. */
+    public synchronized long leftOutVersions() {
+        return leftOutVersions;
     }
 
     synchronized void addUnread() {

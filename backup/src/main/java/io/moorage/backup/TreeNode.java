@@ -10,10 +10,12 @@ import com.google.common.primitives.UnsignedLong;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.moorage.backup.repository.Repository;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.tree.FileModes;
 import io.moorage.protocol.tree.PosixMetadata;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.EntryKind;
 import io.moorage.protocol.v1.Original;
 import java.math.BigInteger;
 import java.time.DateTimeException;
@@ -266,7 +268,15 @@ record TreeNode(
                 .addAllMetadata(entry.getMetadataList())
                 .addAllDigests(entry.getDigestsList())
                 .addAllAttributes(entry.getAttributesList())
+                .setReplacedAtMs(entry.getReplacedAtMs())
                 .setLock(entry.getLock());
+        if (entry.getVersioned()) {
+            described.setVersioned(true).setVersionId(VersionIds.of(entry));
+        }
+        // The inode of a directory does not have its version.
+        if (entry.getKind() == EntryKind.ENTRY_KIND_DIRECTORY) {
+            described.setVersion(entry.getVersion());
+        }
         if (entry.getCreatedAtMs() != entry.getModifiedAtMs()) {
             described.setCreatedAtMs(entry.getCreatedAtMs());
         }
@@ -349,6 +359,30 @@ record TreeNode(
             // Another program wrote this node. The file is worth more than its age.
             return Original.getDefaultInstance();
         }
+    }
+
+    /** Returns the id that S3 has shown for the entry. Backups of earlier releases have only "null". */
+    String versionId() {
+        return VersionIds.of(entry());
+    }
+
+    /** Returns the version number that the entry had. */
+    long version() {
+        return hardLink != null
+                ? hardLink.version
+                : isDirectory() || inode == null ? entry().getVersion() : inode.longValue();
+    }
+
+    @JsonIgnore
+    boolean isDeleteMarker() {
+        return entry().getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER;
+    }
+
+    /** Whether an entry is this version or a restored copy of it. The time tells null versions apart. */
+    boolean isSameVersion(Entry entry) {
+        return versionId().equals(VersionIds.of(entry))
+                && size == entry.getSize()
+                && original().getModifiedAtMs() == entry.getModifiedAtMs();
     }
 
     /** Returns 0 unless the file has hard links. */

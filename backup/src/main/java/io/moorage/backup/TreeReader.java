@@ -60,15 +60,31 @@ final class TreeReader {
     /** Reads the volume in a backup; the parameters are those of the constructor. */
     static TreeReader of(Repository repository, StoredBackup backup, String prefix, Consumer<String> onDamage)
             throws IOException {
-        TreeReader empty = new TreeReader(repository, prefix, onDamage);
-        for (TreeNode node : empty.readableNodes("", backup.tree())) {
-            if (node.isDirectory()) {
-                TreeReader reader = new TreeReader(repository, node.subtree(), prefix, onDamage);
-                reader.top = node;
-                return reader;
-            }
+        return ofDirectory(repository, backup, 0, prefix, onDamage);
+    }
+
+    /** Reads the noncurrent versions in a backup, with their {@linkplain VersionNames positions} as keys. */
+    static TreeReader ofNoncurrent(Repository repository, StoredBackup backup, String prefix, Consumer<String> onDamage)
+            throws IOException {
+        return backup.tag(VolumeBackup.VERSIONS).isPresent()
+                ? ofDirectory(repository, backup, 1, prefix, onDamage)
+                : new TreeReader(repository, prefix, onDamage);
+    }
+
+    /** Reads one of the directories at the top of a backup, which are in the order of their names. */
+    private static TreeReader ofDirectory(
+            Repository repository, StoredBackup backup, int index, String prefix, Consumer<String> onDamage)
+            throws IOException {
+        TreeReader reader = new TreeReader(repository, prefix, onDamage);
+        List<TreeNode> directories = reader.readableNodes("", backup.tree()).stream()
+                .filter(TreeNode::isDirectory)
+                .toList();
+        if (index < directories.size()) {
+            reader.top = directories.get(index);
+            reader.enter("", reader.top.subtree());
+            reader.advance();
         }
-        return empty;
+        return reader;
     }
 
     /** @throws RepositoryException if the blob is missing, damaged, or no tree */
@@ -145,7 +161,7 @@ final class TreeReader {
                 enter(node.isPortion() ? level.directory() : keyed.key(), node.subtree());
             }
             boolean isEntry = !node.isDirectory() || node.attributes() != null;
-            if (isEntry && KeyPrefixes.covers(prefix, keyed.key())) {
+            if (isEntry && KeyPrefixes.covers(prefix, VersionNames.keyOf(keyed.key()))) {
                 next = keyed;
             }
         }

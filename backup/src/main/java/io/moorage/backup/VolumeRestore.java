@@ -3,7 +3,8 @@ package io.moorage.backup;
 import com.google.common.primitives.Longs;
 import io.moorage.backup.DamageReport.DamagedBackupException;
 import io.moorage.backup.EntryWriter.Write;
-import io.moorage.backup.TreeReader.KeyedNode;
+import io.moorage.backup.SavedVersions.SavedVersion;
+import io.moorage.backup.VersionRestore.Fate;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.SteppedWork;
 import io.moorage.backup.repository.StoredBackup;
@@ -13,6 +14,7 @@ import io.moorage.objectstore.RepositoryException;
 import io.moorage.protocol.KeyPrefixes;
 import io.moorage.protocol.tasks.Pace;
 import io.moorage.protocol.v1.Precondition;
+import io.moorage.protocol.v1.VersioningState;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -27,7 +29,7 @@ public final class VolumeRestore {
     private final Repository repository;
     private final StoredBackup backup;
 
-    /** How far a restore is: entries and their bytes that are in the volume. */
+    /** How far a restore is: the entries in the volume and their bytes. Noncurrent versions and delete markers count as entries. */
     public record Progress(long entries, long bytes) {}
 
     public VolumeRestore(Repository repository, StoredBackup backup) {
@@ -63,8 +65,20 @@ public final class VolumeRestore {
         return entries.isPresent()
                         && bytes.isPresent()
                         && backup.tag(VolumeBackup.MISSING).isEmpty()
-                ? Optional.of(new Progress(entries.get(), bytes.get()))
+                ? Optional.of(new Progress(
+                        entries.get() + number(VolumeBackup.VERSIONS),
+                        bytes.get() + number(VolumeBackup.VERSION_BYTES)))
                 : Optional.empty();
+    }
+
+    private long number(String tag) {
+        return backup.tag(tag).map(Longs::tryParse).orElse(0L);
+    }
+
+    /** Whether a restore into a volume writes the saved versions with their ids, which needs store format 20. */
+    public boolean keepsVersions(VolumeStore store) {
+        return backup.tag(VolumeBackup.VERSIONING).isPresent()
+                && store.replication().read().getSpec().getVersioning() != VersioningState.VERSIONING_STATE_UNVERSIONED;
     }
 
     /**
@@ -73,7 +87,7 @@ public final class VolumeRestore {
      */
     public final class Measurement implements SteppedWork {
         /** Empty if the tags have given the result. */
-        private final Optional<TreeReader> uncounted;
+        private final Optional<SavedVersions> uncounted;
 
         private long entries;
         private long bytes;
@@ -84,7 +98,7 @@ public final class VolumeRestore {
             bytes = tagged.map(Progress::bytes).orElse(0L);
             uncounted = tagged.isPresent()
                     ? Optional.empty()
-                    : Optional.of(TreeReader.of(repository, backup, prefix, directory -> entries++));
+                    : Optional.of(new SavedVersions(repository, backup, prefix, directory -> entries++));
         }
 
         @Override
@@ -92,7 +106,7 @@ public final class VolumeRestore {
             return uncounted.isPresent() && count(uncounted.get());
         }
 
-        private boolean count(TreeReader saved) throws IOException {
+        private boolean count(SavedVersions saved) throws IOException {
             for (StepLimit limit = new StepLimit();
                     !limit.isReached() && saved.peek().isPresent();
                     saved.advance()) {
@@ -112,7 +126,9 @@ public final class VolumeRestore {
     public void checkPrefix(String prefix) throws IOException {
         DamageReport damage = new DamageReport();
         if (!prefix.isEmpty()
-                && TreeReader.of(repository, backup, prefix, damage::add).peek().isEmpty()
+                && new SavedVersions(repository, backup, prefix, damage::add)
+                        .peek()
+                        .isEmpty()
                 && damage.isEmpty()) {
             throw new RepositoryException("no entry of the backup of " + backup.at() + " has a key that begins with '"
                     + KeyPrefixes.beginning(prefix) + "'"
@@ -153,32 +169,47 @@ public final class VolumeRestore {
         private final AtomicLong skippedBytes = new AtomicLong();
         private final DamageReport damage = new DamageReport();
         private final Workers workers = Workers.forWriting();
-        private final TreeReader saved;
+        private final AtomicLong leftOutVersions = new AtomicLong();
+
+        /** Writes all versions; null if the backup or the volume has no versioning. The other fields then write the current entries. */
+        private final VersionRestore versions;
+
+        private final SavedVersions saved;
         private final VolumeListing present;
         private final EntryWriter writer;
         private List<CompletableFuture<Void>> running = List.of();
 
         private Filling(VolumeStore store, String prefix) throws IOException {
-            saved = TreeReader.of(repository, backup, prefix, damage::add);
+            saved = new SavedVersions(repository, backup, prefix, damage::add);
             present = new VolumeListing(store, prefix, EntryWriter.OPTIONS);
             writer = new EntryWriter(repository, store, listener());
             saved.root().ifPresent(fields -> store.mounts().putRoot(fields, EntryWriter.OPTIONS));
+            versions = keepsVersions(store)
+                    ? new VersionRestore(repository, backup, saved, store, prefix, null, workers, this::count)
+                    : null;
         }
 
         @Override
         public boolean step(Pace pace) throws IOException, InterruptedException {
-            List<CompletableFuture<Void>> next = writer.start(nextWrites(), workers, pace);
-            Workers.awaitAll(running);
-            running = next;
-            if (saved.peek().isPresent()) {
+            if (versions == null ? writeCurrent(pace) : versions.step(pace)) {
                 return true;
             }
-            Workers.awaitAll(running);
             if (!damage.isEmpty()) {
                 throw new DamagedBackupException(
                         "the backup of " + backup.at() + " is damaged; everything was restored except " + damage);
             }
             return false;
+        }
+
+        private boolean writeCurrent(Pace pace) throws IOException, InterruptedException {
+            List<CompletableFuture<Void>> next = writer.start(nextWrites(), workers, pace);
+            Workers.awaitAll(running);
+            running = next;
+            boolean hasMore = saved.peek().isPresent();
+            if (!hasMore) {
+                Workers.awaitAll(running);
+            }
+            return hasMore;
         }
 
         /** Advances by the entries of one step, and returns those that the volume lacks. */
@@ -188,11 +219,12 @@ public final class VolumeRestore {
             while (!limit.isReached()
                     && saved.peek().isPresent()
                     && present.skipTo(saved.peek().get().key(), limit)) {
-                KeyedNode next = saved.peek().get();
-                // A file that was written before its directory has left an implied one, without the saved fields.
-                if (present.take(next.key())
-                        .filter(entry -> !entry.getImplied())
-                        .isPresent()) {
+                SavedVersion next = saved.peek().get();
+                if (!next.isCurrent()) {
+                    limit.count(0);
+                    leftOutVersions.incrementAndGet();
+                    skippedBytes.addAndGet(next.node().size());
+                } else if (isPresent(next.key())) {
                     limit.count(0);
                     count(next.node().size());
                     skippedBytes.addAndGet(next.node().size());
@@ -205,6 +237,11 @@ public final class VolumeRestore {
             return missing;
         }
 
+        /** A file that was written before its directory has left an implied one, without the saved fields. */
+        private boolean isPresent(String key) {
+            return present.take(key).filter(entry -> !entry.getImplied()).isPresent();
+        }
+
         /** For any thread. */
         public Progress progress() {
             return new Progress(entries.get(), bytes.get());
@@ -212,7 +249,20 @@ public final class VolumeRestore {
 
         @Override
         public long doneBytes() {
-            return skippedBytes.get() + writer.doneBytes();
+            return versions == null ? skippedBytes.get() + writer.doneBytes() : versions.doneBytes();
+        }
+
+        /** Returns how many noncurrent versions and delete markers were left out, because the volume has no versioning. */
+        public long leftOutVersions() {
+            return leftOutVersions.get();
+        }
+
+        /** A version that is passed over was damaged in an earlier attempt. It is too late for it, even if it can be read now. */
+        private void count(SavedVersion version, Fate fate) {
+            switch (fate) {
+                case WRITTEN, PRESENT -> count(version.node().size());
+                case PASSED_OVER, DAMAGED -> damage.add(version.describe());
+            }
         }
 
         private void count(long size) {

@@ -15,6 +15,7 @@ import io.moorage.client.form.ClusterKeys;
 import io.moorage.client.volume.VolumeStore;
 import io.moorage.objectstore.TargetLocation;
 import io.moorage.protocol.v1.Command;
+import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.UpdateVolume;
@@ -102,7 +103,8 @@ class DamagedVolumeTest {
         VolumeStore silent = Reflection.newProxy(VolumeStore.class, (proxy, method, arguments) -> {
             throw new MoorageException(ErrorCode.ERROR_CODE_UNAVAILABLE, "no leader");
         });
-        assertThatThrownBy(() -> new FileAttempts(silent, CALL, () -> 0).read("a", EntryReader::entry))
+        assertThatThrownBy(() -> new FileAttempts(silent, CALL, () -> 0)
+                        .read(new ListedVersion(Entry.newBuilder().setKey("a").build(), true), EntryReader::entry))
                 .hasMessage("no leader");
     }
 

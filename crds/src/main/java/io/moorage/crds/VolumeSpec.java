@@ -191,7 +191,7 @@ public record VolumeSpec(
         SnapshotSchedule snapshots,
 
         @JsonPropertyDescription(
-                "Backup from which the volume is filled when it is created. It serves requests when the restore is complete. Its policy gets each Deny of the saved volume. If the cluster has other data of this name, nothing is restored, and the Volume is not Ready.")
+                "Backup from which the volume is filled when it is created. It serves requests when the restore is complete. Its policy gets each Deny of the saved volume, and it gets the versioning and Object Lock that the saved versions need. If the cluster has other data of this name, nothing is restored, and the Volume is not Ready.")
         RestoreSource restoreFrom,
 
         @JsonPropertyDescription(

@@ -8,7 +8,6 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.moorage.backup.BackupChoice;
 import io.moorage.backup.BackupServers;
 import io.moorage.backup.MissingFiles;
-import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
 import io.moorage.cli.cluster.LocalCluster;
@@ -313,10 +312,7 @@ public final class RestoreCommand extends CliCommand {
                         each.getValue(),
                         prefix,
                         key -> session.warn("not in the backup: " + new RemotePath(each.getKey(), key)));
-                each.getValue()
-                        .tag(VolumeBackup.NONCURRENT)
-                        .ifPresent(count -> session.info("the backup of volume " + each.getKey() + " lacks the " + count
-                                + " noncurrent versions and delete markers that the volume had"));
+
                 plan.add(repository, each.getValue(), as == null ? each.getKey() : as, prefix);
             }
             if (resumeSchedules) {

@@ -143,7 +143,7 @@ class RestorePlanTest {
     }
 
     @Test
-    void restoreNamesTheVolumesOfOtherServersAndTheVersionsThatBackupsLack(@TempDir Path directory) throws Exception {
+    void restoreNamesTheVolumesOfOtherServers(@TempDir Path directory) throws Exception {
         TargetLocation location = new TargetLocation(
                 directory.resolve("backups").toUri().toString(), Optional.empty(), Optional.empty(), Map.of());
         try (InProcessCluster cluster = new InProcessCluster(directory.resolve("cluster"), 1, Map.of());
@@ -151,14 +151,13 @@ class RestorePlanTest {
             new VolumeBackup(cluster.volume("docs"), repository, 0, 1e9)
                     .run(Instant.EPOCH, "local", SAVED, List.of("server=a"));
             new VolumeBackup(cluster.volume("photos"), repository, 0, 1e9)
-                    .run(Instant.EPOCH, "local", SAVED, List.of("server=b", "noncurrent=2"));
+                    .run(Instant.EPOCH, "local", SAVED, List.of("server=b"));
         }
         Files.writeString(directory.resolve("backup.key"), "key");
         assertThat(restore(directory, 0, "--server=b"))
-                .contains("volume 'docs' is not restored", " restore --from ", " --volume docs --server a`")
-                .contains("lacks the 2 noncurrent versions");
+                .contains("volume 'docs' is not restored", " restore --from ", " --volume docs --server a`");
         assertThat(restore(directory, 0, "--server=b", "--volume=photos")).doesNotContain("'docs'");
-        assertThat(restore(directory, 0, "--server=a", "--volume=docs")).doesNotContain("'photos'", "noncurrent");
+        assertThat(restore(directory, 0, "--server=a", "--volume=docs")).doesNotContain("'photos'");
         assertThat(restore(directory, 3, "--server=b", "--prefix=docs")).contains("no saved key is 'docs'");
     }
 

@@ -33,22 +33,13 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class BackupJob extends RepositoryJob {
-    /**
-     * @param totalBytes of all files in the state; empty if unknown
-     * @param noncurrentVersions of the volume, which the backup leaves out
-     */
-    private record Attempt(
-            JobSpec spec,
-            VolumeBackup copy,
-            long version,
-            Instant time,
-            OptionalLong totalBytes,
-            long noncurrentVersions) {
+    /** @param totalBytes of all files and noncurrent versions in the state; empty if unknown */
+    private record Attempt(JobSpec spec, VolumeBackup copy, long version, Instant time, OptionalLong totalBytes) {
         BackupResult.Builder result() {
             VolumeBackup.Progress progress = copy.progress();
             return BackupResult.newBuilder()
                     .setVersion(version)
-                    .setNoncurrentVersions(noncurrentVersions)
+                    .setNoncurrentVersions(progress.versions())
                     .setEntries(progress.entries())
                     .setLogicalBytes(progress.bytes())
                     .setCopiedBytes(progress.copiedBytes())
@@ -127,14 +118,15 @@ public final class BackupJob extends RepositoryJob {
         Pin state = pin == null ? snapshot(store, work) : pin.acquire();
         double bytesPerSecond =
                 work.getBytesPerSecond() == 0 ? Double.POSITIVE_INFINITY : (double) work.getBytesPerSecond();
-        long noncurrentVersions = store.replication().read().getUsage().getKeptVersions();
+        long keptBytes = store.replication().read().getUsage().getKeptBytes();
         running = new Attempt(
                 wanted,
                 new VolumeBackup(store, repository, state.getVersion(), bytesPerSecond),
                 state.getVersion(),
                 Instant.ofEpochMilli(state.getCreatedAtMs()),
-                state.getLogicalBytes() == 0 ? OptionalLong.empty() : OptionalLong.of(state.getLogicalBytes()),
-                noncurrentVersions);
+                state.getLogicalBytes() == 0
+                        ? OptionalLong.empty()
+                        : OptionalLong.of(state.getLogicalBytes() + keptBytes));
     }
 
     /** Describes the snapshot that the work names, with its size if the volume lists it. */

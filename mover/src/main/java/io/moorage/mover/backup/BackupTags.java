@@ -48,9 +48,7 @@ final class BackupTags {
                 VolumeBackup.ENTRIES + "=" + result.getEntries(),
                 VolumeBackup.BYTES + "=" + result.getLogicalBytes(),
                 COPIED + "=" + result.getCopiedBytes()));
-        if (result.getNoncurrentVersions() > 0) {
-            tags.add(VolumeBackup.NONCURRENT + "=" + result.getNoncurrentVersions());
-        }
+
         if (!schedule.isEmpty()) {
             tags.add(SCHEDULE + "=" + schedule);
         }
@@ -74,7 +72,7 @@ final class BackupTags {
                         .setEntries(number(backup, VolumeBackup.ENTRIES))
                         .setLogicalBytes(number(backup, VolumeBackup.BYTES))
                         .setCopiedBytes(number(backup, COPIED))
-                        .setNoncurrentVersions(number(backup, VolumeBackup.NONCURRENT))
+                        .setNoncurrentVersions(number(backup, VolumeBackup.VERSIONS))
                         .build());
     }
 

@@ -14,6 +14,7 @@ import io.moorage.mover.jobs.JobFailure;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.protocol.KeyPrefixes;
 import io.moorage.protocol.errors.Reasons;
+import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tree.MountErrors;
 import io.moorage.protocol.v1.Lease;
 import io.moorage.protocol.v1.RestoreWork;
@@ -55,6 +56,16 @@ record RestoreChecks(RestoreWork work, VolumeStore store, String server) {
         if (holder.isPresent()) {
             throw JobFailure.permanent("cannot restore into volume '" + name() + "': "
                     + MountErrors.describeHolder(holder.get()) + ", and then make a new Restore");
+        }
+    }
+
+    /** Refuses to fill a new volume with versions while its group would number them anew. */
+    void checkKeepsIds(int storeFormat) throws IOException {
+        if (storeFormat < StoreFormat.KEPT_IDS) {
+            throw new IOException("the versions in the backup need store format " + StoreFormat.KEPT_IDS
+                    + ", but the volume's group has format " + storeFormat
+                    + "; finish the upgrade, and remove storage.max-format. For only the current files, restore into a Volume of"
+                    + " another name without versioning, and annotate it with moorage.io/inherit-settings=false");
         }
     }
 

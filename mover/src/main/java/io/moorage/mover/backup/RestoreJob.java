@@ -11,6 +11,7 @@ import io.moorage.backup.VolumeCopy;
 import io.moorage.backup.VolumeRestore;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
+import io.moorage.client.cluster.ClusterSnapshot;
 import io.moorage.client.volume.VolumeStore;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.jobs.Job.Next;
@@ -19,6 +20,7 @@ import io.moorage.mover.jobs.JobKind;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.protocol.config.Documents;
 import io.moorage.protocol.errors.Reasons;
+import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tasks.Pace;
 import io.moorage.protocol.v1.InPlaceOptions;
 import io.moorage.protocol.v1.JobErrorKind;
@@ -111,6 +113,11 @@ public final class RestoreJob extends RepositoryJob {
         }
         StoredBackup backup = checks.findChosen(repository);
         VolumeRestore restore = new VolumeRestore(repository, backup);
+        boolean hasVersions = backup.tag(VolumeBackup.VERSIONING).isPresent();
+        int format = hasVersions ? storeFormat(store) : StoreFormat.NEWEST;
+        if (!work.hasInPlace() && restore.keepsVersions(store)) {
+            checks.checkKeepsIds(format);
+        }
         VolumeRestore.Measurement measurement = restore.beginMeasuring(work.getPrefix());
         InPlaceOptions wanted = work.getInPlace();
         running = new Attempt(
@@ -125,22 +132,38 @@ public final class RestoreJob extends RepositoryJob {
                                 backup,
                                 store,
                                 new InPlaceRestore.Options(
-                                        work.getPrefix(), wanted.getDelete(), wanted.getDryRun(), checks.baseVersion()))
+                                        work.getPrefix(),
+                                        wanted.getDelete(),
+                                        wanted.getDryRun(),
+                                        checks.baseVersion(),
+                                        format))
                         : restore.begin(store, work.getPrefix()));
         return Next.MORE;
+    }
+
+    private int storeFormat(VolumeStore store) throws IOException {
+        ClusterSnapshot nodes = cluster.describe();
+        return nodes.group(nodes.current(store.volume().group()))
+                .map(group -> group.description().getStoreFormat())
+                .orElseThrow(() -> new IOException("no storage node of the volume's group answers"));
     }
 
     /** Damage to the saved resources must cost neither the files nor their protection. */
     private static RestoreOutcome.Builder withSavedRules(Repository repository, StoredBackup backup)
             throws IOException {
-        RestoreOutcome.Builder outcome = outcomeOf(backup);
+        RestoreOutcome.Builder outcome = outcomeOf(backup)
+                .setSavedVersioning(backup.tag(VolumeBackup.VERSIONING).orElse(""));
         try {
             Documents.readManifests(new VolumeRestore(repository, backup).resources(), "the saved resources").stream()
                     .findFirst()
                     .ifPresent(volume -> outcome.setSavedPolicy(
                                     volume.at("/spec/policy").asText())
                             .setSavedAclsSince(volume.at("/metadata/annotations/moorage.io~1acls-since")
-                                    .asText()));
+                                    .asText())
+                            .setSavedObjectLock(
+                                    volume.at("/spec/objectLock/enabled").asBoolean()
+                                            ? volume.at("/spec/objectLock").toString()
+                                            : ""));
             return outcome;
         } catch (RepositoryException e) {
             return outcome.setSavedPolicy(UNKNOWN_POLICY);
@@ -224,7 +247,7 @@ public final class RestoreJob extends RepositoryJob {
         JobStatus progress() {
             RestoreOutcome.Builder outcome = ofBackup.toBuilder();
             if (copy instanceof VolumeRestore.Filling filling) {
-                outcome.setEntries(filling.progress().entries());
+                outcome.setEntries(filling.progress().entries()).setLeftOutVersions(filling.leftOutVersions());
             } else if (copy instanceof InPlaceRestore inPlace) {
                 RestoreReport report = inPlace.report();
                 outcome.setAdded(tally(report, Outcome.ADDED))
@@ -232,6 +255,8 @@ public final class RestoreJob extends RepositoryJob {
                         .setDeleted(tally(report, Outcome.DELETED))
                         .setUnchanged(tally(report, Outcome.UNCHANGED))
                         .setUnreadFiles(report.unread())
+                        .setKeptVersions(report.keptVersions())
+                        .setLeftOutVersions(report.leftOutVersions())
                         .setSkipped(tally(report, Outcome.SKIPPED))
                         .setDamaged(tally(report, Outcome.DAMAGED))
                         .setLocked(tally(report, Outcome.LOCKED));

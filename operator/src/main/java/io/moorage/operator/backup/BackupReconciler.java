@@ -237,12 +237,11 @@ public final class BackupReconciler implements Reconciler<Backup> {
         Explanation ready = new Explanation(
                 Reason.COMPLETE,
                 "backup " + result.getId().substring(0, 8) + " has " + Plurals.count(result.getEntries(), "entry")
-                        + " (" + ByteSize.format(result.getLogicalBytes()) + "); "
-                        + ByteSize.format(result.getCopiedBytes()) + " had changed and were read"
+                        + " (" + ByteSize.format(result.getLogicalBytes()) + ")"
                         + (result.getNoncurrentVersions() == 0
                                 ? ""
-                                : ". It has only current versions, and lacks the volume's "
-                                        + result.getNoncurrentVersions() + " noncurrent versions and delete markers"));
+                                : " and " + Plurals.count(result.getNoncurrentVersions(), "noncurrent version"))
+                        + "; " + ByteSize.format(result.getCopiedBytes()) + " had changed and were read");
         List<String> unreadable = result.getUnreadableList();
         long count = Math.max(unreadable.size(), result.getMissingFiles());
         Explanation missing = new Explanation(

@@ -221,6 +221,13 @@ public final class RestoreReconciler implements Reconciler<Restore> {
         if (omitsDeletions) {
             clauses.add("files that are not in the backup were kept, because it is not whole");
         }
+        long savedVersions = outcome.getKeptVersions() + outcome.getLeftOutVersions();
+        if (savedVersions > 0) {
+            clauses.add("the volume " + (spec.dryRun() ? "would have " : "has ") + outcome.getKeptVersions()
+                    + " of the "
+                    + savedVersions + " saved noncurrent versions and delete markers"
+                    + (outcome.getLeftOutVersions() == 0 ? "" : ", so restore into a new volume for the others"));
+        }
         if (outcome.getUnreadFiles() > 0) {
             clauses.add(outcome.getUnreadFiles() + " of the unchanged files "
                     + (outcome.getUnreadFiles() == 1 ? "was" : "were")

@@ -156,6 +156,14 @@ public final class VolumeRestores {
                 if (isPatched) {
                     return new RestoreStep(RestoreState.RUNNING, "restoring it: it has got each Deny of its backup");
                 }
+                if (CopiedDenials.addVersioning(
+                        kubernetes,
+                        resource,
+                        choice.getRestore().getSavedVersioning(),
+                        choice.getRestore().getSavedObjectLock())) {
+                    return new RestoreStep(
+                            RestoreState.RUNNING, "restoring it: it has got the versioning of its backup");
+                }
                 String aclsSince = choice.getRestore().getSavedAclsSince();
                 if (!aclsSince.isEmpty()
                         && CopiedDenials.addAclsSince(
@@ -194,6 +202,10 @@ public final class VolumeRestores {
                             + (outcome.getMissingFiles() == 0
                                     ? ""
                                     : ", which lacks " + outcome.getMissingFiles() + " unreadable files")
+                            + (outcome.getLeftOutVersions() == 0
+                                    ? ""
+                                    : ". It lacks the " + outcome.getLeftOutVersions()
+                                            + " saved noncurrent versions and delete markers, because its versioning is Disabled")
                             + (PolicyText.standsInForUnknown(resource.getSpec().policy()) ? UNKNOWN_POLICY : ""));
         } catch (IOException e) {
             return new RestoreStep(RestoreState.FAILED, "cannot restore it: " + Reasons.of(e));

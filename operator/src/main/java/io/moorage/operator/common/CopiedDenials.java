@@ -5,7 +5,9 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.fabric8.kubernetes.client.dsl.base.PatchContext;
 import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.moorage.crds.AddedDenials;
+import io.moorage.crds.BucketTypes.ObjectLocking;
 import io.moorage.crds.BucketTypes.S3Settings;
+import io.moorage.crds.BucketTypes.Versioning;
 import io.moorage.crds.PolicyText;
 import io.moorage.crds.Volume;
 import io.moorage.crds.VolumeMarks;
@@ -22,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Adds each Deny of a volume to the policy of its clone or restored copy. That happens once, before the status names the copy, so no
  * client sees the data without them. {@link AddedDenials} keeps them when a manifest overwrites the policy. The copy gets the default
- * encryption, Block Public Access and the time from which ACLs count in the same way.
+ * encryption, Block Public Access, versioning, Object Lock and the time from which ACLs count in the same way.
  */
 @NullMarked
 public final class CopiedDenials {
@@ -96,6 +98,34 @@ public final class CopiedDenials {
             return false;
         }
         patch(kubernetes, copy, Collections.singletonMap(VolumeMarks.ACLS_SINCE, since.toString()), Map.of());
+        return true;
+    }
+
+    /**
+     * As {@link #add}, for the versioning and the Object Lock that the versions in a backup need. The copy's own setting wins, unless it
+     * is off.
+     *
+     * @param versioning a value of {@code spec.versioning}; "" if the backup needs neither
+     * @param objectLock {@code spec.objectLock} as JSON; "" if it was not enabled
+     */
+    public static boolean addVersioning(
+            KubernetesClient kubernetes, Volume copy, String versioning, String objectLock) {
+        if (versioning.isEmpty() || declines(copy)) {
+            return false;
+        }
+        ObjectLocking own = copy.getSpec().objectLock();
+        Map<String, Object> missing = new HashMap<>();
+        if (!objectLock.isEmpty() && (own == null || !own.enabled())) {
+            missing.put(
+                    "objectLock", kubernetes.getKubernetesSerialization().unmarshal(objectLock, ObjectLocking.class));
+            missing.put("versioning", Versioning.ENABLED);
+        } else if (copy.getSpec().versioning() == Versioning.DISABLED) {
+            missing.put("versioning", versioning);
+        }
+        if (missing.isEmpty()) {
+            return false;
+        }
+        patch(kubernetes, copy, Map.of(), missing);
         return true;
     }
 

@@ -583,7 +583,8 @@ final class VolumeLifecycle {
                             cluster,
                             group,
                             volume.getId(),
-                            spec -> change.apply(SavedSettings.save(spec, resource, cluster)));
+                            spec -> change.apply(
+                                    SavedSettings.save(withVersioning(spec, resource, cluster), resource, cluster)));
                     group.put(changed);
                     return changed.getSpec();
                 });
@@ -619,6 +620,17 @@ final class VolumeLifecycle {
             return VolumeAssessment.restoring(
                     group, NextRound.AFTER_BACK_OFF, "cannot complete it now: " + e.getMessage());
         }
+    }
+
+    /** A restore writes the saved versions only if the storage nodes have the versioning that the Volume has got from its backup. */
+    private static io.moorage.protocol.v1.VolumeSpec withVersioning(
+            io.moorage.protocol.v1.VolumeSpec stored, Volume resource, StorageCluster cluster) {
+        return VolumeRestores.isUndecided(stored)
+                ? stored.toBuilder()
+                        .setVersioning(
+                                SpecMapping.desiredSpec(resource, cluster).getVersioning())
+                        .build()
+                : stored;
     }
 
     /** Changes the spec of a volume whose version in the catalog is out of date, because a restore has changed its usage. */

@@ -74,6 +74,7 @@ import io.moorage.testkit.InProcessCluster;
 import io.moorage.testkit.RetainingAzureStore;
 import io.moorage.testkit.TestControlPlane;
 import io.moorage.testkit.TestFiles;
+import io.moorage.testkit.TestVersions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -461,8 +462,11 @@ class BackupReconcilerTest {
     }
 
     @Test
-    void aBackupSaysHowManyNoncurrentVersionsItLacks() throws Exception {
-        create("photos", VolumeSpecBuilder.builder().versioning(Versioning.ENABLED));
+    void aRestoredVolumeGetsTheVersionsOfItsBackupUnlessItDeclines() throws Exception {
+        ObjectLocking locking = new ObjectLocking(true, new DefaultRetention(LockMode.GOVERNANCE, 1, null));
+        create(
+                "photos",
+                VolumeSpecBuilder.builder().versioning(Versioning.ENABLED).objectLock(locking));
         VolumeStore photos = awaitVolume("photos");
         TestFiles.put(photos, "a", new byte[1], CallOptions.DEFAULT);
         backup("first", repository("backup-key"));
@@ -477,6 +481,23 @@ class BackupReconcilerTest {
         var conditions = kubernetes.get(Backup.class, "second").getStatus().conditions();
         assertThat(conditions).anyMatch(condition -> condition.getMessage().contains("2 noncurrent versions"));
         assertThat(TestKubernetes.show(conditions, Moorage.DEGRADED)).startsWith("False");
+
+        RestoreSource source = new RestoreSource(repository("backup-key"), "photos", null, null);
+        assertThat(TestVersions.describe(volume("copy", source))).isEqualTo(TestVersions.describe(photos));
+        assertThat(kubernetes.get(Volume.class, "copy").getSpec().objectLock()).isEqualTo(locking);
+
+        Volume plain = new Volume();
+        plain.setMetadata(new ObjectMetaBuilder()
+                .withName("plain")
+                .addToAnnotations(VolumeMarks.INHERIT_SETTINGS, "false")
+                .build());
+        plain.setSpec(VolumeSpecBuilder.builder()
+                .clusterRef(new Reference("c"))
+                .replicas(1)
+                .restoreFrom(source)
+                .build());
+        kubernetes.create(plain);
+        assertThat(TestVersions.list(awaitVolume("plain"))).hasSize(1);
     }
 
     private void patchSpec(String volume, String spec) {

@@ -7,12 +7,22 @@ import io.moorage.backup.VolumeBackup;
 import io.moorage.backup.VolumeRestore;
 import io.moorage.backup.repository.Repository;
 import io.moorage.backup.repository.StoredBackup;
+import io.moorage.client.MoorageException;
+import io.moorage.client.VersionedStore;
 import io.moorage.client.volume.VolumeStore;
 import io.moorage.objectstore.RepositoryException;
 import io.moorage.objectstore.TargetLocation;
+import io.moorage.protocol.FirstVersions;
 import io.moorage.protocol.tasks.Pace;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.EntryKind;
+import io.moorage.protocol.v1.ErrorCode;
+import io.moorage.protocol.v1.MetadataItem;
+import io.moorage.protocol.v1.VersionSelector;
+import io.moorage.protocol.v1.VersioningState;
+import io.moorage.testkit.TestVersions;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -22,9 +32,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 
-/** Incremental backups, each of which is restored into a new volume. */
+/** Incremental backups, each of which is restored into a new volume. That volume must also have all versions of the source. */
 final class BackupCopy implements CopyKind {
     /** Opening a repository derives its key, which takes long. */
     private Repository repository;
@@ -42,6 +53,9 @@ final class BackupCopy implements CopyKind {
 
     @Override
     public void disturb() throws Exception {
+        if (scene.isVersioned) {
+            changeHistory();
+        }
         switch (scene.random.nextInt(5)) {
             case 0 -> scene.damage();
             case 1 -> damagePack();
@@ -52,6 +66,54 @@ final class BackupCopy implements CopyKind {
     @Override
     public void heal() {
         scene.isDamaged = false;
+    }
+
+    /** Adds null versions and delete markers, and deletes, tags and locks versions of any age. */
+    private void changeHistory() throws IOException {
+        VersionedStore versions = scene.source.versions();
+        for (int left = scene.random.nextInt(12); left > 0; left--) {
+            List<Entry> all = TestVersions.list(scene.source);
+            Entry drawn = all.isEmpty() ? Entry.getDefaultInstance() : all.get(scene.random.nextInt(all.size()));
+            VersionSelector version = VersionedStore.version(drawn.getVersion());
+            try {
+                switch (scene.random.nextInt(
+                        drawn.getKind() == EntryKind.ENTRY_KIND_FILE ? 5 : all.isEmpty() ? 2 : 3)) {
+                    case 0 -> writeNullVersion();
+                    case 1 -> scene.source.delete(scene.anyKey(), CopyScene.ALWAYS, CopyScene.CALL);
+                    case 2 -> versions.deleteVersion(drawn.getKey(), version, true, CopyScene.CALL);
+                    case 3 ->
+                        versions.setLegalHold(drawn.getKey(), version, scene.random.nextBoolean(), CopyScene.CALL);
+                    default ->
+                        versions.setAttributes(
+                                drawn.getKey(),
+                                version,
+                                List.of(MetadataItem.newBuilder()
+                                        .setName("s3.tags")
+                                        .setValue("n=" + left)
+                                        .build()),
+                                List.of(),
+                                CopyScene.ALWAYS,
+                                CopyScene.CALL);
+                }
+            } catch (MoorageException e) {
+                if (e.code() != ErrorCode.ERROR_CODE_LOCKED) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private void writeNullVersion() throws IOException {
+        scene.configure(scene.source, spec -> spec.setVersioning(VersioningState.VERSIONING_STATE_SUSPENDED));
+        try {
+            if (scene.random.nextBoolean()) {
+                scene.put(scene.source, scene.anyKey(), 20);
+            } else {
+                scene.source.delete(scene.anyKey(), CopyScene.ALWAYS, CopyScene.CALL);
+            }
+        } finally {
+            scene.configure(scene.source, spec -> spec.setVersioning(VersioningState.VERSIONING_STATE_ENABLED));
+        }
     }
 
     /** Deletes or truncates a pack, and runs the daily maintenance. The next backup must store the lost data again. */
@@ -103,14 +165,36 @@ final class BackupCopy implements CopyKind {
     @Override
     public Map<String, Entry> read() throws Exception {
         VolumeStore restored = scene.newVolume();
-        new VolumeRestore(repository, latest).run(restored, "");
+        VolumeRestore restore = new VolumeRestore(repository, latest);
+        if (scene.isVersioned) {
+            interrupt(restore, restored);
+        }
+        restore.run(restored, "");
+        if (scene.isVersioned) {
+            assertThat(TestVersions.describe(restored)).isEqualTo(TestVersions.describe(scene.source));
+        }
         return CopyScene.read(restored);
     }
 
-    /** A restore notes its time, so that no expiry rule deletes the file at once. */
+    /** Begins a restore, which fails at a drawn write. */
+    private void interrupt(VolumeRestore restore, VolumeStore restored) throws Exception {
+        AtomicInteger writes = new AtomicInteger(scene.random.nextInt(8));
+        try (VolumeRestore.Filling filling = restore.begin(restored, "")) {
+            filling.step(bytes -> {
+                if (writes.getAndDecrement() <= 0) {
+                    throw new InterruptedIOException();
+                }
+            });
+        } catch (InterruptedIOException expected) {
+            // The next attempt continues.
+        }
+    }
+
+    /** A restore notes its time, so that no expiry rule deletes the file at once. {@link #read} compares the ETags. */
     @Override
     public Entry.Builder withoutExceptions(Entry.Builder entry) {
-        return entry.clearRestoredAtMs().clearVersionId();
+        List<MetadataItem> attributes = FirstVersions.removeFrom(entry.getAttributesList());
+        return entry.clearRestoredAtMs().clearAttributes().addAllAttributes(attributes);
     }
 
     @Override

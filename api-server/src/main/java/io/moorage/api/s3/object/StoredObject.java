@@ -14,6 +14,7 @@ import io.moorage.api.s3.encryption.EncryptionInfo;
 import io.moorage.api.s3.lifecycle.LifecycleConfiguration;
 import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.EntryEncryption;
+import io.moorage.protocol.FirstVersions;
 import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
@@ -73,7 +74,7 @@ public record StoredObject(Entry entry) {
         if (stored.isPresent()) {
             return stored.get();
         }
-        return String.format(Locale.ROOT, "%016x%016x-1", entry.getModifiedAtMs(), entry.getVersion());
+return String.format(Locale.ROOT, "%016x%016x-1", entry.getModifiedAtMs(), FirstVersions.of(entry));
     }
 
     public String quotedEtag() {
