@@ -52,6 +52,7 @@ import io.moorage.api.s3.bucket.BucketRegistry;
 import io.moorage.api.s3.bucket.BucketUpgrade;
 import io.moorage.api.s3.bucket.FormerBuckets;
 import io.moorage.api.s3.notification.EventRecords;
+import io.moorage.api.s3.notification.ImportedNotifications;
 import io.moorage.api.s3.sts.SecurityTokenService;
 import io.moorage.api.security.FailedLogins;
 import io.moorage.api.security.RoutePermission;
@@ -120,6 +121,7 @@ public final class ApiServer implements AutoCloseable {
     private final TaskRunner tasks = new TaskRunner();
     private final VolumeAccess volumes;
     private final BucketUpgrade bucketUpgrade;
+    private final ImportedNotifications importedNotifications;
     private final Duration lifecycleDay;
     private final TrafficHistory traffic;
     private final ServerSymptoms sharedSymptoms;
@@ -180,6 +182,8 @@ public final class ApiServer implements AutoCloseable {
                 id -> users.find(id).map(key -> key.user().name()).orElse(""));
         ServerEngines tls = config.server().tlsDirectory() == null ? null : tlsForClients(config, resources);
         memory = new RequestMemory(config.limits());
+        Notifications notifications = new Notifications(volumes);
+        importedNotifications = new ImportedNotifications(settings, notifications);
         s3 = new S3Server(
                 config,
                 plane,
@@ -187,7 +191,8 @@ public final class ApiServer implements AutoCloseable {
                 buckets,
                 policies,
                 users,
-                new Notifications(volumes),
+                notifications,
+                importedNotifications,
                 signatures,
                 sts,
                 tls,
@@ -380,7 +385,8 @@ public final class ApiServer implements AutoCloseable {
     public void start() {
         server.start();
         s3.start();
-        webhooks.start(() -> limiter.traffic().total().requests());
+        webhooks.start(() -> limiter.traffic().total().requests() + importedNotifications.adoptions());
+        importedNotifications.start(tasks);
         bucketUpgrade.start(tasks);
         if (!lifecycleDay.equals(LifecycleDay.DEFAULT)) {
             tasks.add(

@@ -448,7 +448,7 @@ class ApiServerTest {
         VolumeStore empty = fake(VolumeStore.class, (proxy, method, arguments) -> ListResponse.getDefaultInstance());
         VolumeSettings settings = fake(VolumeSettings.class, (proxy, method, arguments) -> switch (method.getName()) {
             case "find" -> Optional.empty();
-            case "described" -> List.of();
+            case "described", "importedRules" -> List.of();
             case "mayBeEncrypted" -> false;
             case "rateLimits" -> RateLimits.NONE;
             default -> throw new UnsupportedOperationException(method.getName());

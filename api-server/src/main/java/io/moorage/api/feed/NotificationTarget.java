@@ -1,5 +1,6 @@
 package io.moorage.api.feed;
 
+import io.moorage.admin.control.NotificationHandover;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -10,5 +11,5 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 record NotificationTarget(String url, String secret) {
     /** Prefix of these records; see {@link io.moorage.api.volumes.SystemRecords}. */
-    static final String RECORDS = "feeds/targets/";
+    static final String RECORDS = NotificationHandover.TARGET_RECORDS;
 }

@@ -58,6 +58,9 @@ record Webhook(
 
     static final String CHANGES = "changes";
     static final String S3 = "s3";
+    /** The owner of the notifications that an import has brought. No StorageUser can have this name. */
+    static final String IMPORT = "@import";
+
     private static final int BATCH = 100;
 
     Webhook {
@@ -83,6 +86,24 @@ record Webhook(
                 rules,
                 Author.of(creator),
                 rules.isEmpty());
+    }
+
+    /** Returns the record for imported rules that name one target. */
+    static Webhook ofImport(Position start, List<NotificationRule> rules) {
+        return new Webhook(
+                rules.getFirst().arn(),
+                "",
+                "",
+                S3,
+                start.toString(),
+                List.of(IMPORT),
+                rules,
+                new Author(SignIn.NONE, 0),
+                false);
+    }
+
+    boolean isOfImport() {
+        return owners.equals(List.of(IMPORT));
     }
 
     Webhook withAuthor(Author known) {

@@ -105,7 +105,7 @@ public final class WebhookDelivery implements AutoCloseable {
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
-    /** @param answered counts the requests that this server has answered */
+    /** @param answered counts the requests that this server has answered, and whatever else can create a webhook */
     public void start(LongSupplier answered) {
         requests = answered;
         executor.scheduleWithFixedDelay(this::poll, POLL_MS, POLL_MS, TimeUnit.MILLISECONDS);

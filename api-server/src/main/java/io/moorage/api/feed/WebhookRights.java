@@ -8,8 +8,12 @@ import io.moorage.api.security.ConditionKeys;
 import io.moorage.api.security.Principal;
 import io.moorage.api.security.token.InvalidTokenException;
 import io.moorage.api.security.token.SignIns;
+import io.moorage.api.users.Users.AccessGrant;
+import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.users.Users.Subject;
+import io.moorage.api.users.Users.User;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -20,6 +24,22 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class WebhookRights {
+    /**
+     * Reads for the notifications of imported buckets. An administrator has started the import and registered the target, so they depend on
+     * no user, whose departure would end them. A Deny of the bucket's policy binds this reader like any other.
+     */
+    private static final Principal OF_IMPORT = new Principal(
+            Webhook.IMPORT,
+            "",
+            List.of(new User(
+                    Webhook.IMPORT,
+                    "",
+                    false,
+                    ClusterRole.NONE,
+                    List.of(new AccessGrant("*", "", AccessGrant.Access.READ_ONLY)),
+                    List.of(),
+                    Instant.EPOCH)));
+
     private final SignIns signIns;
     private final Policies policies;
 
@@ -34,6 +54,9 @@ public final class WebhookRights {
     }
 
     private Principal resume(Webhook webhook) throws InvalidTokenException {
+        if (webhook.isOfImport()) {
+            return OF_IMPORT;
+        }
         Webhook.Author author = authorOf(webhook);
         return signIns.resumeLasting(author.signIn(), webhook.owners(), Instant.ofEpochSecond(author.epochSeconds()));
     }

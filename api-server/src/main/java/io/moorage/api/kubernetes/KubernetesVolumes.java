@@ -121,6 +121,25 @@ final class KubernetesVolumes implements VolumeSettings {
     }
 
     @Override
+    public List<ImportedRules> importedRules() {
+        return watch.volumesKnown()
+                ? watch.volumes().stream()
+                        .flatMap(volume -> VolumeResources.importedRules(volume).stream())
+                        .toList()
+                : List.of();
+    }
+
+    @Override
+    public void removeImportedRules(ImportedRules rules) {
+        String name = rules.volume().name();
+        patcher.patch(
+                resource(name),
+                "patch volume '" + name + "'",
+                volume -> VolumeResources.patchWithout(rules, volume),
+                () -> VolumeResources.notFound(name));
+    }
+
+    @Override
     public Set<Integer> replicationFactors() {
         return watch.cluster().stream()
                 .filter(cluster -> cluster.getStatus() != null)

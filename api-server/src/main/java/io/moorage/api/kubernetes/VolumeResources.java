@@ -12,9 +12,11 @@ import io.moorage.admin.control.ControlPlane.CloneOrigin;
 import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.admin.control.ControlPlane.VolumeUpdate;
 import io.moorage.admin.control.ManagedVolume;
+import io.moorage.admin.control.NotificationHandover;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.kubernetes.ResourcePatcher.JsonPatch;
 import io.moorage.api.volumes.VolumeSettings.DescribedVolume;
+import io.moorage.api.volumes.VolumeSettings.ImportedRules;
 import io.moorage.client.MoorageException;
 import io.moorage.client.VolumeRef;
 import io.moorage.crds.AddedDenials;
@@ -342,6 +344,25 @@ final class VolumeResources {
 
     private static Optional<String> annotation(Volume volume, String name) {
         return Optional.ofNullable(volume.getMetadata().getAnnotations()).map(annotations -> annotations.get(name));
+    }
+
+    /** Returns empty if the Volume has no such rules, or has only a copy of the annotations of another one. */
+    static Optional<ImportedRules> importedRules(Volume volume) {
+        ObjectMeta metadata = volume.getMetadata();
+        return annotation(volume, NotificationHandover.RULES)
+                .filter(_ -> !isBeingDeleted(volume))
+                .flatMap(document -> home(volume)
+                        .flatMap(home -> NotificationHandover.start(metadata.getAnnotations(), metadata.getUid(), home)
+                                .map(start -> new ImportedRules(home, document, start))));
+    }
+
+    /** Computes the patch that removes these rules; empty if the Volume no longer has them. */
+    static JsonPatch patchWithout(ImportedRules rules, Volume volume) {
+        JsonPatch patch = new JsonPatch(volume);
+        return importedRules(volume).equals(Optional.of(rules))
+                ? patch.remove(annotationPath(NotificationHandover.RULES))
+                        .remove(annotationPath(NotificationHandover.START))
+                : patch;
     }
 
     static boolean isBeingDeleted(Volume volume) {

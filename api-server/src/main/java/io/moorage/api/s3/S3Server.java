@@ -24,6 +24,7 @@ import io.moorage.api.s3.bucket.BucketRegistry;
 import io.moorage.api.s3.bucket.BucketSettings;
 import io.moorage.api.s3.encryption.ObjectEncryption;
 import io.moorage.api.s3.notification.BucketNotifications;
+import io.moorage.api.s3.notification.ImportedNotifications;
 import io.moorage.api.s3.object.CarriedFields;
 import io.moorage.api.s3.object.FormUploads;
 import io.moorage.api.s3.object.ObjectDeletes;
@@ -63,6 +64,7 @@ public final class S3Server implements AutoCloseable {
             Policies policies,
             Users users,
             Notifications notifications,
+            ImportedNotifications imported,
             SignatureV4Verifier verifier,
             SecurityTokenService sts,
             ServerEngines tls,
@@ -96,7 +98,7 @@ public final class S3Server implements AutoCloseable {
                 new BucketSettings(settings, encryption),
                 encryption,
                 acls,
-                new BucketNotifications(notifications));
+                new BucketNotifications(notifications, imported));
         frontEnd = new S3FrontEnd(
                 routes,
                 signatures,

@@ -178,6 +178,11 @@ public final class SystemRecords<T> {
         return volumes.systemKeys().transact(transact, CallOptions.DEFAULT).getSucceeded();
     }
 
+    /** Returns the condition that a record does not exist, as a fence for the write of another one. */
+    public Compare isAbsent(String name) {
+        return KvOperations.ifVersion(prefix + name, 0);
+    }
+
     private byte[] json(T value) {
         try {
             return LENIENT_JSON.writeValueAsBytes(value);

@@ -2,6 +2,7 @@ package io.moorage.api.volumes;
 
 import io.moorage.admin.control.ControlPlane.VolumeRequest;
 import io.moorage.admin.control.RateLimits;
+import io.moorage.client.VolumeRef;
 import io.moorage.crds.VolumeSpec;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,6 +45,14 @@ public interface VolumeSettings {
             this(name, created, resourceVersion, spec, isEncrypted, uid, Instant.EPOCH);
         }
     }
+
+    /**
+     * The notification rules that an import has left on a Volume.
+     *
+     * @param document a NotificationConfiguration
+     * @param afterVersion the import has written up to this version, and applications write after it
+     */
+    record ImportedRules(VolumeRef volume, String document, long afterVersion) {}
 
     /** What a change waits for: until other requests see it, or until the storage nodes have applied it. */
     enum Effect {
@@ -88,6 +97,12 @@ public interface VolumeSettings {
 
     /** The rate limits of a volume; none if it is not known. Neither blocks nor throws. */
     RateLimits rateLimits(String name);
+
+    /** Returns the rules that wait for their adoption; none while the volumes are not known. Neither blocks nor throws. */
+    List<ImportedRules> importedRules();
+
+    /** Removes rules from their Volume, once they are adopted or replaced. */
+    void removeImportedRules(ImportedRules rules);
 
     /** All volumes but {@code system}, sorted by name. */
     List<DescribedVolume> described();

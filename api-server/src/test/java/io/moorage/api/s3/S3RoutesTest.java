@@ -41,7 +41,7 @@ class S3RoutesTest {
                 new BucketSettings(null, encryption),
                 encryption,
                 new AccessControlLists(null, null),
-                new BucketNotifications(null));
+                new BucketNotifications(null, null));
     }
 
     private static Route resolve(String method, String path, String query, String... headers) {

@@ -1,5 +1,6 @@
 package io.moorage.api.s3.auth;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.moorage.api.s3.http.Owner;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Target;
@@ -173,6 +174,11 @@ public final class BucketPolicy {
      */
     public static BucketPolicy parse(String json, String bucket) {
         return new PolicyParser(bucket).parse(json);
+    }
+
+    /** Reads the JSON of a policy without checking its statements. @throws S3Exception MalformedPolicy */
+    public static JsonNode readJson(String json) {
+        return PolicyParser.read(json);
     }
 
     List<Statement> statements() {

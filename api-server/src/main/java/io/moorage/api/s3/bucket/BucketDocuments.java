@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Optional;
 
 /** The smaller XML documents about buckets. Reading one throws {@link S3Exception} with MalformedXML unless noted. */
-final class BucketDocuments {
+public final class BucketDocuments {
     private BucketDocuments() {}
 
     /** @param location empty: the request names none */
@@ -74,7 +74,7 @@ final class BucketDocuments {
     }
 
     /** Reads VersioningConfiguration. @return whether versioning becomes enabled or suspended */
-    static boolean versioningEnabled(InputStream body) throws IOException {
+    public static boolean versioningEnabled(InputStream body) throws IOException {
         Fields fields = XmlReader.read(body, "VersioningConfiguration", xml -> xml.fields("Status", "MfaDelete"));
         if (fields.text("MfaDelete").isPresent() && !fields.trimmed("MfaDelete").equals("Disabled")) {
             throw S3Exception.notImplemented("MfaDelete is not implemented; omit it.");
@@ -102,7 +102,7 @@ final class BucketDocuments {
         });
     }
 
-    static PublicAccessBlock publicAccessBlock(InputStream body) throws IOException {
+    public static PublicAccessBlock publicAccessBlock(InputStream body) throws IOException {
         Fields fields = XmlReader.read(
                 body,
                 "PublicAccessBlockConfiguration",
@@ -119,7 +119,7 @@ final class BucketDocuments {
      *
      * @throws S3Exception NotImplemented for two layers of encryption (DSSE)
      */
-    static DefaultEncryption encryption(InputStream body) throws IOException {
+    public static DefaultEncryption encryption(InputStream body) throws IOException {
         return XmlReader.read(body, "ServerSideEncryptionConfiguration", xml -> {
             boolean[] bucketKey = {false};
             String[] algorithm = {""};

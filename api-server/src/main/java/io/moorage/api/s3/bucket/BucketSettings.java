@@ -4,6 +4,7 @@ import io.moorage.admin.lifecycle.LifecycleEvaluation;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.InternalRequest;
 import io.moorage.api.s3.auth.BucketPolicy;
+import io.moorage.api.s3.auth.ImpliedVersionActions;
 import io.moorage.api.s3.auth.PolicyReview;
 import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.bucket.Bucket.Handler;
@@ -364,7 +365,8 @@ public final class BucketSettings {
                     "BlockPublicPolicy",
                     "The policy allows public access, which BlockPublicPolicy of the bucket or of the cluster forbids.");
         }
-        change(exchange, bucket, spec -> spec.policy(json));
+        Optional<String> stored = ImpliedVersionActions.withoutOrphans(json);
+        change(exchange, bucket, spec -> spec.policy(stored.orElse(null)));
         exchange.respond(204);
     }
 

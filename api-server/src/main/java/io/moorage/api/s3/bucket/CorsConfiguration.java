@@ -185,7 +185,7 @@ public record CorsConfiguration(List<CorsRule> rules) {
     }
 
     /** @throws S3Exception MalformedXML, InvalidRequest */
-    static CorsConfiguration read(InputStream body) throws IOException {
+    public static CorsConfiguration read(InputStream body) throws IOException {
         return XmlReader.read(body, "CORSConfiguration", xml -> {
             List<CorsRule> rules = new ArrayList<>();
             xml.children(name -> {

@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  */
 public record Tags(Map<String, String> tags) {
     public static final int MAX_OF_OBJECT = 10;
-    static final int MAX_OF_BUCKET = 50;
+    public static final int MAX_OF_BUCKET = 50;
 
     private static final int MAX_KEY_LENGTH = 128;
     private static final int MAX_VALUE_LENGTH = 256;

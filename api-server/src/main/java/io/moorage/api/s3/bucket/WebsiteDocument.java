@@ -14,13 +14,13 @@ import org.jspecify.annotations.NullMarked;
 
 /** Reads and writes the XML of a {@link BucketWebsite}. */
 @NullMarked
-final class WebsiteDocument {
+public final class WebsiteDocument {
     private static final Fields NONE = new Fields(Map.of());
 
     private WebsiteDocument() {}
 
     /** Throws MalformedXML or InvalidArgument, and NotImplemented for routing rules. */
-    static BucketWebsite read(InputStream body) throws IOException {
+    public static BucketWebsite read(InputStream body) throws IOException {
         Map<String, Fields> parts = new HashMap<>();
         XmlReader.read(body, "WebsiteConfiguration", xml -> {
             xml.children(name -> {

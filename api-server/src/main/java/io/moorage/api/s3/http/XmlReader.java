@@ -15,6 +15,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.CodingErrorAction;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -183,6 +184,27 @@ public final class XmlReader {
                 }
             }
         }
+    }
+
+    /** Reads the open element with everything in it. */
+    public XmlTree tree() {
+        String name = in.getLocalName();
+        StringBuilder text = new StringBuilder();
+        List<XmlTree> children = new ArrayList<>();
+        for (int event = next(); event != XMLStreamConstants.END_ELEMENT; event = next()) {
+            switch (event) {
+                case XMLStreamConstants.START_ELEMENT -> children.add(tree());
+                case XMLStreamConstants.CHARACTERS, XMLStreamConstants.CDATA, XMLStreamConstants.SPACE ->
+                    text.append(in.getText());
+                default -> {
+                    // Comments and processing instructions.
+                }
+            }
+        }
+        if (!children.isEmpty() && !text.toString().isBlank()) {
+            throw malformed("there is text between elements");
+        }
+        return new XmlTree(name, children.isEmpty() ? text.toString() : "", children);
     }
 
     /** Reads an open element whose children hold nothing but text. @param names all children that it may have */

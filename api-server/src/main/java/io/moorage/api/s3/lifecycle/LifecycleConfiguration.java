@@ -24,7 +24,7 @@ import java.util.Set;
 public record LifecycleConfiguration(List<LifecycleRule> rules) {
     public static final String MINIMUM_SIZE = "x-amz-transition-default-minimum-object-size";
 
-    private static final int MAX_RULES = 1000;
+    public static final int MAX_RULES = 1000;
     private static final int MAX_ID_LENGTH = 255;
     private static final int MAX_NEWER_VERSIONS = 100;
 

@@ -24,19 +24,22 @@ import org.jspecify.annotations.NullMarked;
 /** GetBucketNotificationConfiguration and PutBucketNotificationConfiguration. Thread-safe. */
 @NullMarked
 public final class BucketNotifications {
-    private static final int MAX_DOCUMENT_BYTES = 64 * 1024;
-    private static final int MAX_RULES = 100;
+    public static final int MAX_DOCUMENT_BYTES = 64 * 1024;
+    public static final int MAX_RULES = 100;
     private static final String ROOT = "NotificationConfiguration";
     private static final String CONFIGURATION = "Configuration";
     private static final List<String> DESTINATIONS = List.of("Topic", "Queue", "CloudFunction");
 
     private final Notifications notifications;
+    private final ImportedNotifications imported;
 
-    public BucketNotifications(Notifications notifications) {
+    public BucketNotifications(Notifications notifications, ImportedNotifications imported) {
         this.notifications = notifications;
+        this.imported = imported;
     }
 
-    public void get(S3Exchange exchange, Bucket bucket) {
+    public void get(S3Exchange exchange, Bucket bucket) throws IOException {
+        imported.adopt(bucket.name());
         exchange.respond(200, document(notifications.rules(bucket.name())));
     }
 
@@ -69,6 +72,8 @@ public final class BucketNotifications {
                         rule.arn());
             }
         }
+        // A target that stays must not lose the events since the import.
+        imported.adopt(bucket.name());
         exchange.http()
                 .audit()
                 .setChanges(
@@ -78,7 +83,7 @@ public final class BucketNotifications {
     }
 
     /** Rules without an Id are named rule-1, rule-2 and so on by their position. */
-    static List<NotificationRule> read(InputStream body) throws IOException {
+    public static List<NotificationRule> read(InputStream body) throws IOException {
         return XmlReader.read(body, ROOT, xml -> {
             List<NotificationRule> rules = new ArrayList<>();
             xml.children(name -> {
@@ -177,7 +182,7 @@ public final class BucketNotifications {
         });
     }
 
-    static XmlDocument document(List<NotificationRule> rules) {
+    public static XmlDocument document(List<NotificationRule> rules) {
         return xml -> xml.root(
                 ROOT,
                 () -> rules.forEach(rule -> xml.element(rule.element() + CONFIGURATION, () -> {
