@@ -1048,6 +1048,9 @@ components:
         rateLimits: {$ref: '#/components/schemas/RateLimits'}
         accessKeyId: {type: string, description: 'With secretAccessKey: a key from another store. Default: a random one'}
         secretAccessKey: {type: string}
+        policy: {type: string, description: 'A policy in JSON, without Principal. The user may do only what it allows, and needs no grant'}
+        permissionsBoundary: {type: string, description: 'A second policy, which must allow each request too'}
+        expirationTime: {type: string, description: Time in RFC 3339 from which the user counts as suspended}
     Grant:
       x-record: UserInfo.Grant
       type: object
@@ -1070,6 +1073,9 @@ components:
         rateLimits: {$ref: '#/components/schemas/RateLimits'}
         createdAt: {type: string, format: date-time}
         secretAccessKey: {type: string}
+        policy: {type: string, description: 'A policy in JSON, without Principal. The user may do only what it allows, and needs no grant'}
+        permissionsBoundary: {type: string, description: 'A second policy, which must allow each request too'}
+        expirationTime: {type: string, format: date-time, description: From this time on the user counts as suspended}
     ClusterRole: {type: string, enum: [None, Metrics, Viewer, Operator, Admin], description: A new user has None by default}
     Caller:
       x-record: UserInfo.Sender
@@ -1077,6 +1083,7 @@ components:
       properties:
         name: {type: string}
         accounts: {type: array, description: Users whose rights the caller has, items: {type: string}}
+        accountsWithPolicies: {type: array, description: The accounts that have a policy or a permissions boundary, items: {type: string}}
         clusterRole: {$ref: '#/components/schemas/ClusterRole'}
         grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}
         rateLimits: {$ref: '#/components/schemas/RateLimits'}
@@ -1691,6 +1698,9 @@ components:
         subjects: {type: array, items: {$ref: '#/components/schemas/Subject'}}
         suspended: {type: boolean}
         rateLimits: {$ref: '#/components/schemas/RateLimits'}
+        policy: {type: string, description: 'A policy in JSON, without Principal. The user may do only what it allows, and needs no grant. An empty string removes it'}
+        permissionsBoundary: {type: string, description: 'A second policy, which must allow each request too. An empty string removes it'}
+        expirationTime: {type: string, description: Time in RFC 3339 from which the user counts as suspended. An empty string removes it}
     UserVerdict: {x-record: UserInfo.Verdict, type: object, properties: {allowed: {type: boolean}, partly: {type: boolean, description: 'Only some of it is allowed, or only for some requests; allowed is then false'}, rule: {type: string}, publicAccess: {type: string, description: What opens the volume to everybody; empty if nothing does}}}
     KeyEntryPage: {x-record: KeyEntry.Page, type: object, properties: {items: {type: array, items: {$ref: '#/components/schemas/KeyValue'}}, truncated: {type: boolean}, next: {type: string}}}
     KeyTransactionOutcome: {x-record: KeyTransaction.Outcome, type: object, properties: {succeeded: {type: boolean}, version: {type: string}, results: {type: array, items: {$ref: '#/components/schemas/OperationResult'}}}}

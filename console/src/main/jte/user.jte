@@ -10,7 +10,7 @@
   <div class="head">
     <div>
       <nav class="crumbs" aria-label="Path"><a href="users">Users</a></nav>
-      <h1>${user.name()} @template.parts.pill(user.suspended() ? "Suspended" : "Active")</h1>
+      <h1>${user.name()} @template.parts.pill(user.suspended() ? "Suspended" : user.expirationTime() != null && user.expirationTime().isBefore(java.time.Instant.now()) ? "Expired" : "Active")</h1>
     </div>
     <div class="actions">@template.parts.opener("delete", "Delete", "trash")</div>
   </div>
@@ -19,6 +19,9 @@
   <div class="split">
     <form class="card" hx-post="${Href.to("user", "user", user.name(), "shown", UsersPage.stateOf(user))}" method="post" autocomplete="off">
       <h2>Rights</h2>
+      @if(!user.describeRestrictions().isEmpty())
+        <p class="muted">Restricted by: ${user.describeRestrictions()}. <code>moorage user set</code> changes that.</p>
+      @endif
       @template.parts.rights(user.clusterRole(), user.grants())
       <fieldset class="rows">
         <legend>Tokens that sign in as this user</legend>

@@ -27,7 +27,7 @@
               <tr>
                 <td><a class="entry" href="${Href.to("user", "user", user.name())}">@template.parts.icon("user")${user.name()} @if(user.suspended())@template.parts.pill("suspended")@endif</a></td>
                 <td class="${user.clusterRole().equals("None") ? "muted" : "plain"}">${user.clusterRole()}</td>
-                <td class="grow">@for(var grant : user.grants())<bdi class="name code grant">${Words.name(grant.text())}</bdi> @else<span class="muted">${user.clusterRole().equals("Admin") ? "Everything, by the role" : "None"}</span>@endfor</td>
+                <td class="grow">@for(var grant : user.grants())<bdi class="name code grant">${Words.name(grant.text())}</bdi> @else<span class="muted">${user.clusterRole().equals("Admin") ? "Everything, by the role" : user.policy() != null ? "By its policy" : "None"}</span>@endfor@if(!user.describeRestrictions().isEmpty()) <span class="muted">(${user.describeRestrictions()})</span>@endif</td>
                 <td class="wide-only code muted">${user.accessKeyId()}</td>
               </tr>
             @endfor

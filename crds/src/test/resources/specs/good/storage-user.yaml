@@ -34,3 +34,16 @@ spec:
     name: ada@example.org
   - kind: Group
     name: photographers
+---
+apiVersion: moorage.io/v1beta1
+kind: StorageUser
+metadata:
+  name: scanner
+spec:
+  clusterRef:
+    name: main
+  policy: |
+    {"Statement": {"Effect": "Allow", "Action": "s3:*", "Resource": "arn:aws:s3:::scans/*"}}
+  permissionsBoundary: |
+    {"Statement": {"Effect": "Allow", "Action": "s3:PutObject", "Resource": "*"}}
+  expirationTime: '2030-12-31T23:00:00+01:00'

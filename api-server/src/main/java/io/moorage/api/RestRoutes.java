@@ -104,7 +104,7 @@ final class RestRoutes {
                 access.plane(),
                 new HealthApi(access.plane(), policies, checks::describe),
                 new VolumesApi(volumes, policies, settings),
-                new UsersApi(users, suspensions)));
+                new UsersApi(users, policies, suspensions)));
         AccessApi questions = new AccessApi(users, policies, access, PolicyRequest::conditionsOfAnyRequest);
         routes.add(get("/storage/users/{user}/access", ADMIN, questions::show));
         routes.add(get("/storage/busiest", VIEWER, busiest::list));

@@ -196,7 +196,11 @@ class CliTest {
                 bad("`moorage get` needs VOLUME:PATH", "get"),
                 bad("Missing subcommand: choose one of stop, start, cordon, uncordon, drain", "node"),
                 bad("there is no command 'volume make'; see `moorage help`", "help", "volume", "make"),
-                bad("say what ann may do, with --grant VOLUME:ACCESS or --cluster-role ROLE", "user", "create", "ann"),
+                bad(
+                        "say what ann may do, with --grant VOLUME:ACCESS, --policy FILE or --cluster-role ROLE",
+                        "user",
+                        "create",
+                        "ann"),
                 bad("the action is 'fly'; it must be read, write or admin", "can", "ann", "fly", "v:"),
                 bad("would transmit your secret key unencrypted", "ls", "--api", "http://storage.example.org"),
                 bad("would transmit your secret key unencrypted", "ls", "--api", "127.0.0.1.example.org:8000"),

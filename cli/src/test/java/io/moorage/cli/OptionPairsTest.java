@@ -13,6 +13,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -151,6 +152,15 @@ class OptionPairsTest {
                         .collect(Collectors.joining());
     }
 
+    private String policyFile(int value) {
+        try {
+            return Files.writeString(directory.resolve("policy-" + value), "{\"Id\": \"" + value + "\"}")
+                    .toString();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     private String word(OptionSpec option, int value) {
         return " " + option.longestName()
                 + (option.typeInfo().isBoolean()
@@ -158,6 +168,8 @@ class OptionPairsTest {
                         : "="
                                 + switch (option.longestName()) {
                                     case "--grant" -> "v" + value + ":Admin";
+                                    case "--policy", "--permissions-boundary" -> policyFile(value);
+                                    case "--expiration-time" -> "203" + value + "-01-01T00:00:00Z";
                                     case "--import-key" ->
                                         directory.resolve("key").toString();
                                     default -> (option.typeInfo().isMap() ? "name=" : "") + value;

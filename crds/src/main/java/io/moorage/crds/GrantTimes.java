@@ -4,10 +4,12 @@ import io.moorage.crds.StorageUser.Access;
 import io.moorage.crds.StorageUser.Grant;
 import io.moorage.crds.StorageUser.GrantTime;
 import io.moorage.crds.StorageUser.StorageUserStatus;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -17,32 +19,50 @@ public final class GrantTimes {
     private GrantTimes() {}
 
     /**
-     * Returns a time for each grant, and for the cluster role Admin. A grant keeps the time of a recorded one that covers it. A suspended user has
-     * none, so its grants count from the resumption.
+     * Returns a time for each grant, and for the cluster role Admin. A grant keeps the time of a recorded one that covers it. A suspended or expired
+     * user has none, so its grants count from the resumption. A changed policy may cover other keys, so the grants count from the change.
      *
      * @param seen when the caller first saw this generation of the user; no time is later
      */
     public static List<GrantTime> of(StorageUser user, Instant seen) {
-        if (Boolean.TRUE.equals(user.getSpec().suspended())) {
+        if (Boolean.TRUE.equals(user.getSpec().suspended()) || user.getSpec().hasExpiredAt(seen)) {
             return List.of();
         }
         List<Grant> grants = new ArrayList<>(user.getSpec().grants());
-        if (user.getSpec().clusterRole() == StorageUser.ClusterRole.ADMIN) {
+        if (user.getSpec().clusterRole() == StorageUser.ClusterRole.ADMIN
+                || (grants.isEmpty() && user.getSpec().policy() != null)) {
             grants.add(new Grant("*", null, Access.ADMIN));
         }
         List<GrantTime> recorded =
                 user.getStatus() == null ? List.of() : user.getStatus().grantTimes();
+        String digest = policyDigest(user.getSpec());
         List<GrantTime> times = new ArrayList<>();
         for (Grant grant : grants) {
             Instant start = recorded.stream()
+                    .filter(former -> former.policyDigest() == null
+                            || former.policyDigest().equals(digest))
                     .filter(former -> covers(former, grant))
                     .map(former -> Instant.parse(former.startTime()))
                     .min(Instant::compareTo)
                     .orElseGet(() -> withoutRecord(user, seen));
             times.add(new GrantTime(
-                    grant.volume(), grant.prefix(), grant.access(), (start.isAfter(seen) ? seen : start).toString()));
+                    grant.volume(),
+                    grant.prefix(),
+                    grant.access(),
+                    (start.isAfter(seen) ? seen : start).toString(),
+                    digest));
         }
         return List.copyOf(times);
+    }
+
+    /** API servers call this for each request with a token, so the checksum is a fast one. Only an administrator writes these texts. */
+    private static @Nullable String policyDigest(StorageUser.StorageUserSpec spec) {
+        if (spec.policy() == null && spec.permissionsBoundary() == null) {
+            return null;
+        }
+        CRC32C checksum = new CRC32C();
+        checksum.update((spec.policy() + "\0" + spec.permissionsBoundary()).getBytes(StandardCharsets.UTF_8));
+        return Long.toHexString(checksum.getValue());
     }
 
     /** The grants of a first spec count from the user's creation, and so do those that an earlier release has processed. */

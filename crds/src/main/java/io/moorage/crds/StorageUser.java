@@ -22,7 +22,10 @@ import io.fabric8.kubernetes.model.annotation.Version;
 import io.moorage.crds.CommonTypes.RateLimitSpec;
 import io.moorage.crds.CommonTypes.Reference;
 import io.soabase.recordbuilder.core.RecordBuilder;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** An account with access keys for a cluster's volumes. */
@@ -68,6 +71,9 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
     /** How many replaced access keys of a user can be in their grace periods at once. A further rotation waits. */
     public static final int MAX_FORMER_KEYS = 32;
 
+    /** The size of a user's policy, and that of its permissions boundary. */
+    public static final int MAX_POLICY_BYTES = 65_536;
+
     /** Desired state of a StorageUser. */
     @RecordBuilder
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
@@ -83,6 +89,10 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
             message = "can only be removed: make a new StorageUser",
             fieldPath = ".importKeyFrom",
             reason = "FieldValueForbidden")
+    @ValidationRule(
+            value = "!has(self.clusterRole) || !has(self.policy) && !has(self.permissionsBoundary)",
+            message = "must be left out with policy or permissionsBoundary, which cannot restrict a role",
+            fieldPath = ".clusterRole")
     public record StorageUserSpec(
             @JsonPropertyDescription("StorageCluster that the user may access. Cannot be changed.")
             @Required
@@ -97,7 +107,8 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
             @Pattern(ValidationRules.DNS_SUBDOMAIN)
             String secretName,
 
-            @JsonPropertyDescription("Permissions of the user. If omitted, the user has none.") @Size(max = 64)
+            @JsonPropertyDescription("Permissions of the user. If omitted, the user has those of its policy, or none.")
+            @Size(max = 64)
             List<Grant> grants,
 
             @JsonPropertyDescription(
@@ -130,12 +141,45 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
 
             @JsonPropertyDescription(
                     "Secret in the same namespace whose entries accessKeyId and secretAccessKey become the first access key, for a user who moves here from another store. It can be deleted when the user is Ready. If omitted, the key is random. Can be removed, but not changed.")
-            Reference importKeyFrom) {
+            Reference importKeyFrom,
+
+            @JsonPropertyDescription(
+                    "The user's own policy: a JSON document in the language of bucket policies, without Principal. The user may do only what it allows, whatever grants, bucket policies and ACLs say. If the user has no grants, the policy alone gives the rights. While it is not valid, it denies everything.")
+            @Size(max = MAX_POLICY_BYTES)
+            @ValidationRule(value = "self.startsWith('{')", message = "must be a JSON document that begins with {")
+            String policy,
+
+            @JsonPropertyDescription(
+                    "A second policy, which must also allow each request of the user. It gives no rights. While it is not valid, it denies everything.")
+            @Size(max = MAX_POLICY_BYTES)
+            @ValidationRule(value = "self.startsWith('{')", message = "must be a JSON document that begins with {")
+            String permissionsBoundary,
+
+            @JsonPropertyDescription(
+                    "Time in RFC 3339, such as 2030-12-31T23:00:00Z, from which the user counts as suspended. If omitted, the user does not expire.")
+            @Size(min = 1, max = 40)
+            @Pattern(ValidationRules.RFC_3339)
+            @ValidationRule(value = ValidationRules.TIME_EXISTS, message = ValidationRules.TIME_MESSAGE)
+            String expirationTime) {
         public StorageUserSpec {
             suspended = suspended == null ? false : suspended;
             rotationGrace = rotationGrace == null ? "24h" : rotationGrace;
             grants = grants == null ? List.of() : List.copyOf(grants);
             subjects = subjects == null ? List.of() : List.copyOf(subjects);
+        }
+
+        /** Returns the time from which the user counts as suspended. A time that cannot be read has passed. */
+        public Optional<Instant> expiration() {
+            try {
+                return Optional.ofNullable(expirationTime).map(Instant::parse);
+            } catch (DateTimeParseException e) {
+                return Optional.of(Instant.EPOCH);
+            }
+        }
+
+        /** Whether the user has expired by some time. */
+        public boolean hasExpiredAt(Instant time) {
+            return expiration().filter(end -> !time.isBefore(end)).isPresent();
         }
     }
 
@@ -240,7 +284,7 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
                     "Conditions of the types Ready (the API servers accept the key; absent while a user from Helm or Flux is suspended), Progressing (the operator is changing something) and Degraded (it works, but differs from the spec).")
             List<Condition> conditions,
 
-            @JsonPropertyDescription("Id of the access key in the Secret.")
+            @JsonPropertyDescription("Id of the access key in the Secret, unless restrictedKeys has it.")
             String accessKeyId,
 
             @JsonPropertyDescription("Secret with the access keys.")
@@ -271,22 +315,47 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
             String nameReuseTime,
 
             @JsonPropertyDescription(
-                    "Since when the user has had each grant. The cluster role Admin counts as a grant for *. The change feed and the log hide from the user what was deleted or replaced earlier.")
-            List<GrantTime> grantTimes) {
+                    "Since when the user has had each grant. The cluster role Admin, and a policy without grants, count as a grant for *. The change feed and the log hide from the user what was deleted or replaced earlier.")
+            List<GrantTime> grantTimes,
+
+            @JsonPropertyDescription(
+                    "The access keys of a user with a policy, a permissionsBoundary or an expirationTime. They are in no other field, so that an API server that would ignore these restrictions refuses the keys.")
+            RestrictedKeys restrictedKeys) {
         public StorageUserStatus {
             conditions = conditions == null ? List.of() : List.copyOf(conditions);
             earlierKeys = earlierKeys == null ? List.of() : List.copyOf(earlierKeys);
             grantTimes = grantTimes == null ? List.of() : List.copyOf(grantTimes);
         }
 
+        /** Returns the id of the access key in the Secret; null while the user has none. */
+        public String currentKeyId() {
+            return restrictedKeys == null ? accessKeyId : restrictedKeys.accessKeyId();
+        }
+
         /** Returns the former access key and the earlier ones, the newest first. The operator removes each soon after its end. */
         public List<FormerKey> formerKeys() {
+            if (restrictedKeys != null) {
+                return restrictedKeys.formerKeys();
+            }
             return formerAccessKeyId == null || formerExpirationTime == null
                     ? earlierKeys
                     : Stream.concat(
                                     Stream.of(new FormerKey(formerAccessKeyId, formerExpirationTime)),
                                     earlierKeys.stream())
                             .toList();
+        }
+    }
+
+    /** The access keys of a user that only API servers which know its restrictions may accept. */
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    public record RestrictedKeys(
+            @JsonPropertyDescription("Id of the access key in the Secret.") @Required
+            String accessKeyId,
+
+            @JsonPropertyDescription("Access keys that were replaced and still work, the newest first.")
+            List<FormerKey> formerKeys) {
+        public RestrictedKeys {
+            formerKeys = formerKeys == null ? List.of() : List.copyOf(formerKeys);
         }
     }
 
@@ -303,7 +372,11 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
 
             @JsonPropertyDescription("Since when this grant or a wider one has covered these keys without a break.")
             @Required
-            String startTime) {}
+            String startTime,
+
+            @JsonPropertyDescription(
+                    "Checksum of the policy and the permissionsBoundary that have restricted the grant since then. Absent if the user has neither.")
+            String policyDigest) {}
 
     /** An access key that a rotation has replaced. */
     public record FormerKey(

@@ -31,8 +31,10 @@ public interface UserImportRules {
      * @param cluster for the users' clusterRef
      * @param renamed the new names of buckets, by their names in MinIO
      * @param foreignVolumes volumes of the cluster that do not come from this MinIO. No key gets a right to them
+     * @param exportingKeyId of the access key that has fetched the archive. The archive does not name the root user, so this tells it
      */
-    record UserDestination(Reference cluster, Map<String, String> renamed, List<String> foreignVolumes) {}
+    record UserDestination(
+            Reference cluster, Map<String, String> renamed, List<String> foreignVolumes, String exportingKeyId) {}
 
     /**
      * @param archive the ZIP file of MinIO's export-iam

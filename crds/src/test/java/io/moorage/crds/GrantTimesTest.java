@@ -37,7 +37,7 @@ class GrantTimesTest {
         StorageUser user = user(2, new Grant(volume, prefix, Access.READ_WRITE));
         user.setStatus(StorageUserStatusBuilder.builder()
                 .observedGeneration(1L)
-                .grantTimes(List.of(new GrantTime(formerVolume, formerPrefix, access, CREATED.toString())))
+                .grantTimes(List.of(new GrantTime(formerVolume, formerPrefix, access, CREATED.toString(), null)))
                 .build());
         assertThat(start(user, NOW)).isEqualTo(keeps ? CREATED : NOW);
     }
@@ -68,6 +68,25 @@ class GrantTimesTest {
 
         resumed.setStatus(statusOf(resumed));
         assertThat(start(resumed, NOW.plusSeconds(60))).isEqualTo(NOW);
+    }
+
+    @Test
+    void aChangedPolicyAndAnExpiryBeginTheGrantsAnew() {
+        StorageUser first = user(1, PHOTOS);
+        first.setSpec(StorageUserSpecBuilder.builder().policy("{\"Id\": 1}").build());
+        StorageUser next = user(2, PHOTOS);
+        next.setStatus(statusOf(first));
+        next.setSpec(first.getSpec());
+        assertThat(start(next, NOW)).isEqualTo(CREATED.plusSeconds(1));
+
+        next.setSpec(StorageUserSpecBuilder.builder().policy("{\"Id\": 2}").build());
+        assertThat(start(next, NOW)).isEqualTo(NOW);
+        next.setSpec(StorageUserSpecBuilder.builder().grants(List.of(PHOTOS)).build());
+        assertThat(start(next, NOW)).isEqualTo(NOW);
+        next.setSpec(StorageUserSpecBuilder.builder(first.getSpec())
+                .expirationTime(NOW.toString())
+                .build());
+        assertThat(GrantTimes.of(next, NOW)).isEmpty();
     }
 
     private static StorageUser.StorageUserStatus statusOf(StorageUser user) {

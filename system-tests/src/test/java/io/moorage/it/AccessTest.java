@@ -12,6 +12,7 @@ import com.google.protobuf.ByteString;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.rest.RestFrontEnd.Route;
 import io.moorage.api.security.RoutePermission;
+import io.moorage.api.users.UserRestrictions;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
@@ -145,6 +146,7 @@ class AccessTest {
                         ClusterRole.VIEWER,
                         List.of(AccessGrant.EVERYTHING),
                         RateLimits.NONE,
+                        UserRestrictions.NONE,
                         GeneratedKeys.newId(),
                         GeneratedKeys.newSecret());
         for (int i = 0; i < 20; i++) {

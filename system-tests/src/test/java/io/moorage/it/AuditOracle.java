@@ -19,6 +19,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
@@ -69,6 +70,7 @@ public final class AuditOracle implements AutoCloseable {
                         Optional.empty(),
                         Optional.of(isSuspended),
                         RateLimits.Update.NOTHING,
+                        UnaryOperator.identity(),
                         present -> {}));
     }
 

@@ -16,6 +16,8 @@ import io.fabric8.kubernetes.client.dsl.base.PatchType;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.kubernetes.KubernetesConnection;
 import io.moorage.api.kubernetes.KubernetesUsers;
+import io.moorage.api.users.UserRestrictions;
+import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
@@ -112,6 +114,42 @@ class KubernetesUsersTest {
                 kubernetes.start();
             }
             connection.client().close();
+        }
+    }
+
+    @Test
+    void readsAndChangesTheRestrictionsOfAUser() {
+        try (MockKubernetes kubernetes = new MockKubernetes();
+                KubernetesClient client = kubernetes.client();
+                KubernetesUsers users =
+                        new KubernetesUsers(new KubernetesConnection(kubernetes.client(), NAMESPACE, "local"))) {
+            user(client, "ann", "local", Instant.EPOCH);
+            resource(client, "ann").editStatus(user -> {
+                user.setStatus(StorageUserStatusBuilder.builder()
+                        .restrictedKeys(new StorageUser.RestrictedKeys("ID-ann", List.of()))
+                        .build());
+                return user;
+            });
+            users.start();
+            await().atMost(Duration.ofSeconds(60))
+                    .ignoreExceptions()
+                    .until(() -> users.find("ID-ann").isPresent());
+            for (UserRestrictions wanted :
+                    List.of(new UserRestrictions("{1}", "{2}", Optional.of(Instant.EPOCH)), UserRestrictions.NONE)) {
+                users.update(
+                        "ann",
+                        new Users.UserChange(
+                                Optional.of(ClusterRole.NONE),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                RateLimits.Update.NOTHING,
+                                former -> wanted,
+                                former -> {}));
+                User changed = users.find("ID-ann").orElseThrow().user();
+                assertThat(changed.restrictions()).isEqualTo(wanted);
+                assertThat(changed.suspended()).isEqualTo(wanted.expiration().isPresent());
+            }
         }
     }
 
@@ -245,6 +283,9 @@ class KubernetesUsersTest {
                 List.of(new StorageUser.Subject(StorageUser.SubjectKind.SERVICE_ACCOUNT, "web", null)),
                 new RateLimitSpec(5L, new Quantity("1e999")),
                 false,
+                null,
+                null,
+                null,
                 null,
                 null));
         user.setStatus(status(name, formerUntil));

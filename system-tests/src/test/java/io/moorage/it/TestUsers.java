@@ -2,6 +2,8 @@ package io.moorage.it;
 
 import com.google.common.collect.Maps;
 import io.moorage.admin.control.RateLimits;
+import io.moorage.api.users.Team;
+import io.moorage.api.users.UserRestrictions;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
@@ -72,8 +74,10 @@ public final class TestUsers implements Users {
     }
 
     @Override
-    public AccessKey create(String name, ClusterRole role, List<AccessGrant> grants, RateLimits limits) {
-        return limit(add(name, role, grants, List.of()), limits);
+    public AccessKey create(
+            String name, ClusterRole role, List<AccessGrant> grants, RateLimits limits, UserRestrictions restrictions) {
+        limit(add(name, role, grants, List.of()), limits);
+        return restrict(name, restrictions);
     }
 
     /** Each rotation gives the same secret, so that tests can compare two calls. */
@@ -116,14 +120,33 @@ public final class TestUsers implements Users {
         return new User(
                 user.name(),
                 user.accessKeyId(),
-                change.suspended().orElse(user.suspended()),
+                change.suspended().orElse(user.isSuspendedByHand()),
                 change.clusterRole().orElse(user.clusterRole()),
                 change.grants().orElse(user.grants()),
                 change.subjects().orElse(user.subjects()),
                 user.created(),
                 change.rateLimits().applyTo(user.rateLimits()),
                 user.incarnation(),
-                user.keysRevoked());
+                user.keysRevoked(),
+                Map.of(),
+                Team.NONE,
+                change.restrictions().apply(user.restrictions()));
+    }
+
+    /** Gives a user policies or an expiry, and returns its key. */
+    public AccessKey restrict(String name, UserRestrictions restrictions) {
+        User user = byName(name).orElseThrow();
+        User restricted = changed(
+                user,
+                new UserChange(
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        RateLimits.Update.NOTHING,
+                        former -> restrictions,
+                        former -> {}));
+        return keys.compute(user.accessKeyId(), (id, key) -> new AccessKey(id, key.secret(), restricted));
     }
 
     private AccessKey limit(AccessKey key, RateLimits limits) {
@@ -155,7 +178,10 @@ public final class TestUsers implements Users {
                         user.created(),
                         limits,
                         user.name() + "/" + deletions.getOrDefault(user.name(), 0),
-                        keysRevoked));
+                        keysRevoked,
+                        Map.of(),
+                        Team.NONE,
+                        user.restrictions()));
         keys.put(key.id(), limited);
         return limited;
     }
@@ -186,7 +212,8 @@ public final class TestUsers implements Users {
                 user.incarnation(),
                 user.keysRevoked(),
                 Maps.toMap(grants, grant -> now),
-                user.team());
+                user.team(),
+                user.restrictions());
         keys.compute(user.accessKeyId(), (id, key) -> new AccessKey(id, key.secret(), dated));
     }
 
@@ -203,11 +230,13 @@ public final class TestUsers implements Users {
             ClusterRole role,
             List<AccessGrant> grants,
             RateLimits limits,
+            UserRestrictions restrictions,
             String accessKeyId,
             String secret) {
-        return limit(
+        limit(
                 new AccessKey(
                         accessKeyId, secret, key(name, role, grants, List.of()).user()),
                 limits);
+        return restrict(name, restrictions);
     }
 }

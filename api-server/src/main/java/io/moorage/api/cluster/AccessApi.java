@@ -54,7 +54,7 @@ public record AccessApi(
         exchange.json(
                 200,
                 user.filter(User::suspended).isPresent()
-                        ? no("the user is suspended", volume)
+                        ? no(user.get().isSuspendedByHand() ? "the user is suspended" : "the user has expired", volume)
                         : answer(principal, action, volume, exchange.query("key")));
     }
 

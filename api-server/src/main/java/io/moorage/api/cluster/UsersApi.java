@@ -1,11 +1,14 @@
 package io.moorage.api.cluster;
 
+import com.google.common.base.Strings;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.errors.Problem;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.http.InternalRequest;
+import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.LiftedRestrictions;
 import io.moorage.api.security.Principal;
+import io.moorage.api.users.UserRestrictions;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
@@ -20,13 +23,16 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** Users, at /storage/users. Only the response that creates an access key shows its secret. */
 public final class UsersApi {
     private final Users users;
+    private final Policies policies;
     private final SuspensionRecords suspensions;
 
-    public UsersApi(Users users, SuspensionRecords suspensions) {
+    public UsersApi(Users users, Policies policies, SuspensionRecords suspensions) {
+        this.policies = policies;
         this.users = users;
         this.suspensions = suspensions;
     }
@@ -49,9 +55,14 @@ public final class UsersApi {
         }
         ClusterRole role = role(body.clusterRole());
         RateLimits limits = RateLimitsBody.update(body.rateLimits()).applyTo(RateLimits.NONE);
+        UserRestrictions restrictions = RestrictionsBody.change(
+                        policies, body.policy(), body.permissionsBoundary(), body.expirationTime())
+                .apply(UserRestrictions.NONE);
+        RestrictionsBody.checkFitRole(restrictions, role);
         AccessKey key = body.accessKeyId() == null
-                ? users.create(body.name(), role, grants, limits)
-                : users.createWithKey(body.name(), role, grants, limits, body.accessKeyId(), body.secretAccessKey());
+                ? users.create(body.name(), role, grants, limits, restrictions)
+                : users.createWithKey(
+                        body.name(), role, grants, limits, restrictions, body.accessKeyId(), body.secretAccessKey());
         answerWithSecret(exchange, 201, key);
     }
 
@@ -63,14 +74,17 @@ public final class UsersApi {
     private static void answerWithSecret(HttpExchange exchange, int status, AccessKey key) throws IOException {
         exchange.audit().setIssued("access key " + key.id(), null);
         exchange.context().header("Cache-Control", "no-store");
-        exchange.json(status, json(key.user(), key.secret()));
+        exchange.json(status, json(key.user(), key.user().isSuspendedByHand(), key.secret()));
     }
 
     /** Changes the fields that the body has. */
     public void update(HttpExchange exchange) throws IOException {
         UserInfo.Changes body = exchange.body(UserInfo.Changes.class);
+        Optional<ClusterRole> role = Optional.ofNullable(body.clusterRole()).map(UsersApi::role);
+        UnaryOperator<UserRestrictions> restrictions =
+                RestrictionsBody.change(policies, body.policy(), body.permissionsBoundary(), body.expirationTime());
         Users.UserChange change = new Users.UserChange(
-                Optional.ofNullable(body.clusterRole()).map(UsersApi::role),
+                role,
                 Optional.ofNullable(body.grants())
                         .map(grants -> grants.stream().map(UsersApi::grant).toList()),
                 Optional.ofNullable(body.subjects())
@@ -78,8 +92,14 @@ public final class UsersApi {
                                 subjects.stream().map(UsersApi::subject).toList()),
                 Optional.ofNullable(body.suspended()),
                 RateLimitsBody.update(body.rateLimits()),
+                restrictions,
                 user -> {
                     InternalRequest.conditionOf(exchange, UserInfo.class).ifPresent(check -> check.accept(json(user)));
+                    RestrictionsBody.checkFitRole(
+                            restrictions.apply(user.restrictions()), role.orElse(user.clusterRole()));
+                    if (!exchange.flag("force")) {
+                        checkKeepsLastGrant(user, body);
+                    }
                     exchange.audit().setFormer(json(user));
                 });
         if (!exchange.flag("force")) {
@@ -88,6 +108,20 @@ public final class UsersApi {
         }
         change.subjects().ifPresent(kept -> saveSuspensions(exchange.pathParam("user"), kept));
         exchange.json(200, json(users.update(exchange.pathParam("user"), change)));
+    }
+
+    /** Taking away the last grant looks like ending a user's access, and gives it all that its policy allows. */
+    private static void checkKeepsLastGrant(User user, UserInfo.Changes body) {
+        if (!user.restrictions().policy().isEmpty()
+                && !user.grants().isEmpty()
+                && body.policy() == null
+                && List.of().equals(body.grants())) {
+            throw new Problem(
+                    409,
+                    "unsafe",
+                    "nothing was changed: without grants, user " + user.name() + " may do all that its policy allows;"
+                            + " keep a grant, suspend the user, or repeat with force=true");
+        }
     }
 
     private static Users.Subject subject(UserInfo.Subject body) {
@@ -116,11 +150,14 @@ public final class UsersApi {
 
     /** Refuses to take subjects from a user if that lifts a suspension or a Deny. */
     private void checkWidensNothing(HttpExchange exchange, List<Users.Subject> kept, boolean endsSuspension) {
-        List<UserInfo> all = users.all().stream().map(UsersApi::json).toList();
+        List<UserInfo> all = users.all().stream().map(UsersApi::asEnforced).toList();
         List<UserInfo.Subject> remaining = kept.stream().map(UsersApi::json).toList();
         Optional<String> warning = users.byName(exchange.pathParam("user"))
-                .flatMap(user ->
-                        new LiftedRestrictions(exchange.authorizer(), all).find(json(user), remaining, endsSuspension));
+                .flatMap(user -> new LiftedRestrictions(exchange.authorizer(), all)
+                        .find(
+                                asEnforced(user),
+                                remaining,
+                                endsSuspension && !user.restrictions().hasExpired()));
         if (warning.isPresent()) {
             throw new Problem(
                     409,
@@ -141,6 +178,10 @@ public final class UsersApi {
     /** Shows the sender of the request: name, rights, and how it was authenticated. */
     public void whoami(HttpExchange exchange) throws IOException {
         Principal principal = exchange.authorizer().principal();
+        List<String> withPolicies = principal.users().stream()
+                .filter(user -> user.restrictions().hasPolicies())
+                .map(User::name)
+                .toList();
         exchange.json(
                 200,
                 new UserInfo.Sender(
@@ -149,7 +190,8 @@ public final class UsersApi {
                         principal.clusterRole().title(),
                         principal.grants().map(UsersApi::json).toList(),
                         strictestLimits(principal),
-                        principal.credential()));
+                        principal.credential(),
+                        withPolicies.isEmpty() ? null : withPolicies));
     }
 
     /** The limits of all users of a token apply. */
@@ -192,20 +234,28 @@ public final class UsersApi {
     }
 
     private static UserInfo json(User user) {
-        return json(user, null);
+        return json(user, user.isSuspendedByHand(), null);
     }
 
-    private static UserInfo json(User user, String secret) {
+    /** Shows a user that has expired as suspended. */
+    private static UserInfo asEnforced(User user) {
+        return json(user, user.suspended(), null);
+    }
+
+    private static UserInfo json(User user, boolean isSuspended, String secret) {
         return new UserInfo(
                 user.name(),
                 user.accessKeyId(),
-                user.suspended(),
+                isSuspended,
                 user.clusterRole().title(),
                 user.grants().stream().map(UsersApi::json).toList(),
                 user.subjects().stream().map(UsersApi::json).toList(),
                 RateLimitsBody.json(user.rateLimits()),
                 user.created(),
-                secret);
+                secret,
+                Strings.emptyToNull(user.restrictions().policy()),
+                Strings.emptyToNull(user.restrictions().permissionsBoundary()),
+                user.restrictions().expiration().orElse(null));
     }
 
     private static UserInfo.Subject json(Users.Subject subject) {

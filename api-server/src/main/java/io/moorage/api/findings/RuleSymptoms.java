@@ -1,8 +1,10 @@
 package io.moorage.api.findings;
 
+import com.google.common.collect.Streams;
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.api.security.Authorizer.Policies;
+import io.moorage.api.security.UserPolicy;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.User;
@@ -34,7 +36,11 @@ public record RuleSymptoms(Users users, Policies policies) {
     List<Symptom> ofUsers(Set<String> volumes) {
         try {
             return users.all().stream()
-                    .flatMap(user -> Stream.concat(
+                    .flatMap(user -> Streams.concat(
+                                    check("policy", user.restrictions().policy()),
+                                    check(
+                                            "permissionsBoundary",
+                                            user.restrictions().permissionsBoundary()),
                                     user.grants().stream().flatMap(grant -> check(grant, volumes)),
                                     user.subjects().stream()
                                             .flatMap(subject -> SubjectNames.findWildcard(subject.name()).stream()))
@@ -44,6 +50,15 @@ public record RuleSymptoms(Users users, Policies policies) {
         } catch (MoorageException e) {
             return List.of();
         }
+    }
+
+    private Stream<String> check(String field, String json) {
+        if (json.isEmpty()) {
+            return Stream.empty();
+        }
+        UserPolicy policy = policies.ofUser(json);
+        String effect = policy.findSyntaxError().isPresent() ? " is not valid, and denies everything: " : ": ";
+        return policy.findMistake().map(mistake -> "spec." + field + effect + mistake).stream();
     }
 
     private static Stream<String> check(AccessGrant grant, Set<String> volumes) {

@@ -27,6 +27,7 @@ final class AuditedChanges {
             "clusterRole",
             "grants",
             "subjects",
+            "expirationTime",
             "log.level",
             "maintenance",
             "node",

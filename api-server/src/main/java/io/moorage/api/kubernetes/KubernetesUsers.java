@@ -15,6 +15,7 @@ import io.fabric8.kubernetes.client.informers.ResourceEventHandler;
 import io.fabric8.kubernetes.client.informers.SharedIndexInformer;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.users.Team;
+import io.moorage.api.users.UserRestrictions;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
@@ -28,8 +29,8 @@ import io.moorage.crds.ImportedKeys;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.StorageUser;
 import io.moorage.crds.StorageUser.Access;
-import io.moorage.crds.StorageUser.StorageUserSpec;
 import io.moorage.crds.StorageUser.StorageUserStatus;
+import io.moorage.crds.StorageUserSpecBuilder;
 import io.moorage.protocol.v1.ErrorCode;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -185,7 +186,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
         if (user.getMetadata().getDeletionTimestamp() != null || status == null) {
             return false;
         }
-        return accessKeyId.equals(status.accessKeyId())
+        return accessKeyId.equals(status.currentKeyId())
                 || UserSpecs.workingFormerKeys(user).anyMatch(key -> accessKeyId.equals(key.accessKeyId()));
     }
 
@@ -239,9 +240,9 @@ public final class KubernetesUsers implements Users, AutoCloseable {
         String created = user.getMetadata().getCreationTimestamp();
         return new User(
                 user.getMetadata().getName(),
-                user.getStatus() == null || user.getStatus().accessKeyId() == null
+                user.getStatus() == null || user.getStatus().currentKeyId() == null
                         ? ""
-                        : user.getStatus().accessKeyId(),
+                        : user.getStatus().currentKeyId(),
                 // The field that cannot be read may be the one that restricts the user.
                 Boolean.TRUE.equals(user.getSpec().suspended())
                         || user.unreadable().isPresent(),
@@ -259,7 +260,8 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                         ? Instant.EPOCH
                         : Instant.parse(user.getStatus().revocationTime()),
                 grantTimes(user),
-                team(user));
+                team(user),
+                UserSpecs.restrictions(user.getSpec()));
     }
 
     private Team team(StorageUser user) {
@@ -343,7 +345,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
             return Instant.EPOCH;
         }
         StorageUserStatus status = user.getStatus();
-        String time = status == null || status.accessKeyId() == null
+        String time = status == null || status.currentKeyId() == null
                 ? user.getMetadata().getCreationTimestamp()
                 : status.nameReuseTime();
         return time == null ? Instant.EPOCH : Instant.parse(time);
@@ -403,8 +405,9 @@ public final class KubernetesUsers implements Users, AutoCloseable {
 
     /** Creates a StorageUser, and waits up to 10 s until the operator has created its access key. */
     @Override
-    public AccessKey create(String name, ClusterRole role, List<AccessGrant> grants, RateLimits limits) {
-        return create(name, role, grants, limits, null);
+    public AccessKey create(
+            String name, ClusterRole role, List<AccessGrant> grants, RateLimits limits, UserRestrictions restrictions) {
+        return create(name, role, grants, limits, restrictions, null);
     }
 
     /** Passes the key to the operator in a Secret that exists only meanwhile. */
@@ -414,6 +417,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
             ClusterRole role,
             List<AccessGrant> grants,
             RateLimits limits,
+            UserRestrictions restrictions,
             String accessKeyId,
             String secret) {
         Optional<String> problem = ImportedKeys.findProblem(accessKeyId, secret)
@@ -442,6 +446,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
                         role,
                         grants,
                         limits,
+                        restrictions,
                         new Reference(carrier.getMetadata().getName()));
             } catch (MoorageException e) {
                 // The user exists, and the operator has yet to read the key.
@@ -459,22 +464,24 @@ public final class KubernetesUsers implements Users, AutoCloseable {
 
     /** @param importKeyFrom null: the key is random */
     private AccessKey create(
-            String name, ClusterRole role, List<AccessGrant> grants, RateLimits limits, Reference importKeyFrom) {
+            String name,
+            ClusterRole role,
+            List<AccessGrant> grants,
+            RateLimits limits,
+            UserRestrictions restrictions,
+            Reference importKeyFrom) {
         StorageUser user = new StorageUser();
         user.setMetadata(new ObjectMetaBuilder()
                 .withName(name)
                 .withNamespace(kubernetes.namespace())
                 .build());
-        user.setSpec(new StorageUserSpec(
-                new Reference(kubernetes.cluster()),
-                null,
-                UserSpecs.grants(grants),
-                UserSpecs.role(role),
-                null,
-                RateLimitSpecs.spec(limits),
-                false,
-                null,
-                importKeyFrom));
+        user.setSpec(UserSpecs.restrict(StorageUserSpecBuilder.builder(), restrictions)
+                .clusterRef(new Reference(kubernetes.cluster()))
+                .grants(UserSpecs.grants(grants))
+                .clusterRole(UserSpecs.role(role))
+                .rateLimits(RateLimitSpecs.spec(limits))
+                .importKeyFrom(importKeyFrom)
+                .build());
         try {
             kubernetes.client().resource(user).create();
             return awaitKeys(name, "created", "");
@@ -492,8 +499,8 @@ public final class KubernetesUsers implements Users, AutoCloseable {
         while (System.nanoTime() < end) {
             Optional<AccessKey> key = storageUsers().stream()
                     .filter(user -> user.getMetadata().getName().equals(name) && user.getStatus() != null)
-                    .filter(user -> user.getStatus().accessKeyId() != null
-                            && !user.getStatus().accessKeyId().equals(formerId))
+                    .filter(user -> user.getStatus().currentKeyId() != null
+                            && !user.getStatus().currentKeyId().equals(formerId))
                     .findFirst()
                     .flatMap(this::newKey);
             if (key.isPresent()) {
@@ -519,7 +526,7 @@ public final class KubernetesUsers implements Users, AutoCloseable {
     private Optional<AccessKey> newKey(StorageUser user) {
         try {
             return secret(user)
-                    .flatMap(secret -> key(user, secret, user.getStatus().accessKeyId()));
+                    .flatMap(secret -> key(user, secret, user.getStatus().currentKeyId()));
         } catch (KubernetesClientException e) {
             if (e.getCode() == 403) {
                 // The operator adds a new Secret to this server's Role a moment after it has reported the key.

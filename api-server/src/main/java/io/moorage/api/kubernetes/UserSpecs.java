@@ -1,6 +1,8 @@
 package io.moorage.api.kubernetes;
 
+import com.google.common.base.Strings;
 import io.moorage.api.kubernetes.ResourcePatcher.JsonPatch;
+import io.moorage.api.users.UserRestrictions;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.client.MoorageException;
@@ -35,6 +37,21 @@ final class UserSpecs {
         return role == Users.ClusterRole.NONE ? null : StorageUser.ClusterRole.valueOf(role.name());
     }
 
+    static UserRestrictions restrictions(StorageUser.StorageUserSpec spec) {
+        return new UserRestrictions(policy(spec.policy()), policy(spec.permissionsBoundary()), spec.expiration());
+    }
+
+    /** A template may leave the field empty. That policy cannot be read, and must not count as none. */
+    private static String policy(@Nullable String json) {
+        return json == null ? "" : json.isEmpty() ? "{}" : json;
+    }
+
+    static StorageUserSpecBuilder restrict(StorageUserSpecBuilder spec, UserRestrictions restrictions) {
+        return spec.policy(Strings.emptyToNull(restrictions.policy()))
+                .permissionsBoundary(Strings.emptyToNull(restrictions.permissionsBoundary()))
+                .expirationTime(restrictions.expiration().map(Instant::toString).orElse(null));
+    }
+
     /** Computes the patch for a change; empty if the resource has the values already. */
     static JsonPatch patch(StorageUser user, Users.UserChange change) {
         StorageUserSpecBuilder spec = StorageUserSpecBuilder.builder(user.getSpec());
@@ -44,6 +61,11 @@ final class UserSpecs {
                 .ifPresent(subjects ->
                         spec.subjects(subjects.stream().map(UserSpecs::subject).toList()));
         change.suspended().ifPresent(spec::suspended);
+        UserRestrictions present = restrictions(user.getSpec());
+        UserRestrictions wanted = change.restrictions().apply(present);
+        if (!wanted.equals(present)) {
+            restrict(spec, wanted);
+        }
         return RateLimitSpecs.patch(
                 new JsonPatch(user).change("/spec", user.getSpec(), spec.build()),
                 user.getSpec().rateLimits(),

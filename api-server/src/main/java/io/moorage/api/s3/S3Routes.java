@@ -404,6 +404,7 @@ final class S3Routes {
             }
             if (route.check() == Check.WRITE
                     && (bucket.hasPolicy()
+                            || exchange.principal().hasOwnPolicies()
                             || exchange.principal().sessionPolicy().isPresent())) {
                 impliedOptions(route, exchange, bucket).ifPresent(exchange::implyOptions);
             }

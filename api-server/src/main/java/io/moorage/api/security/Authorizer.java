@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -21,10 +22,11 @@ import java.util.stream.Stream;
  * Decides what the sender of one request may do, for every front end. The default is to deny. The rules, in this order:
  *
  * <ol>
+ *   <li>The policy and the permissions boundary of each user: a user counts in the other rules only if both allow the request.
  *   <li>The session policy, if the credentials have one: what it does not allow is denied. It gives nothing.
  *   <li>The policy of the volume: if it denies, no other rule counts; if it allows, none is needed.
  *   <li>The cluster role Admin allows everything.
- *   <li>A grant of one of the principal's users that covers the keys with the needed access.
+ *   <li>A grant of one of the principal's users that covers the keys with the needed access. A policy without grants counts as one for everything.
  *   <li>For a user of a team, such a grant for a whole bucket also reads its settings, and changes those that the user's team may change.
  *   <li>The access control list of the object or of the bucket.
  * </ol>
@@ -141,18 +143,23 @@ public final class Authorizer {
         Optional<Decision> decide(
                 Principal principal, Supplier<Map<String, String>> conditions, String action, Scope scope);
 
+        /** Reads a user's own policy or permissions boundary. Fails where no request about entries is expected. */
+        default UserPolicy ofUser(String json) {
+            throw forbidden("a user with its own policy cannot make this request");
+        }
+
         /** Returns a denial if one statement denies the action for every key of the scope, and otherwise empty. */
         default Optional<Decision> denyAll(
                 Principal principal, Supplier<Map<String, String>> conditions, String action, Scope scope) {
             return Optional.empty();
         }
 
-        /** Returns the beginnings of the values that a volume's policy compares s3:prefix with. It may allow or deny them. */
+        /** Returns the beginnings of the values that the policies of a volume and of the users compare s3:prefix with. They may allow or deny them. */
         default List<String> namedPrefixes(Principal principal, String volume) {
             return List.of();
         }
 
-        /** Returns {@link SampleKeys} that begin with the prefixes, for each part that the policy of a volume may treat differently. */
+        /** Returns {@link SampleKeys} that begin with the prefixes, for each part that the policies of a volume and of the users may treat differently. */
         default List<String> sampleKeys(Principal principal, String volume, List<String> prefixes) {
             return List.of();
         }
@@ -233,6 +240,8 @@ public final class Authorizer {
             "s3:ListBucket",
             "s3:ListBucketVersions");
 
+    private static final String CREATE_BUCKET = "s3:CreateBucket";
+
     private static final List<String> ERASING_ACTIONS =
             List.of("s3:DeleteObject", "s3:DeleteObjectVersion", "s3:BypassGovernanceRetention");
 
@@ -310,11 +319,49 @@ public final class Authorizer {
     Stream<Authorizer> asEachOfSeveralUsers() {
         return principal.users().stream()
                 .filter(user -> principal.users().size() > 1)
-                .map(user -> {
-                    Authorizer one = withoutDecisions();
-                    one.principal = principal.actingAs(List.of(user));
-                    return one;
-                });
+                .map(user -> actingAs(List.of(user)));
+    }
+
+    private Authorizer actingAs(List<User> users) {
+        Authorizer some = withoutDecisions();
+        some.principal = principal.actingAs(users);
+        return some;
+    }
+
+    private OwnPolicies ownPolicies(User user) {
+        return new OwnPolicies(user, policies, conditions);
+    }
+
+    /** Returns the IAM actions that a policy of a user or a session must allow for one. An earlier state also needs that for versions. */
+    private Stream<String> neededFor(String action) {
+        return Stream.concat(Stream.of(action), Stream.ofNullable(needsGrants ? VERSION_ACTIONS.get(action) : null));
+    }
+
+    /** Whether a user's own policies, if it has some, allow an IAM action. */
+    public boolean isWithinOwnPolicies(User user, String action, Scope scope) {
+        return !user.restrictions().hasPolicies()
+                || neededFor(action).allMatch(each -> ownPolicies(user).allow(each, scope));
+    }
+
+    /** Returns an authorizer that acts as the users whose own policies allow an IAM action; empty if these refuse it to all users. */
+    private Optional<Authorizer> withinOwnPolicies(String action, Scope scope) {
+        if (!principal.hasOwnPolicies()) {
+            return Optional.of(this);
+        }
+        List<User> admitted = principal.users().stream()
+                .filter(user -> isWithinOwnPolicies(user, action, scope))
+                .toList();
+        return admitted.isEmpty() ? Optional.empty() : Optional.of(actingAs(admitted));
+    }
+
+    private Decision refusalByOwnPolicies(String action, Scope scope) {
+        return new Decision(
+                false,
+                principal.users().stream()
+                        .flatMap(user -> neededFor(action)
+                                .flatMap(each -> ownPolicies(user).findRefusal(each, scope).stream())
+                                .limit(1))
+                        .collect(Collectors.joining(" and the ")));
     }
 
     /** The decision that the audit log shows: the denial, or else the last one. */
@@ -387,7 +434,13 @@ public final class Authorizer {
     }
 
     Decision evaluate(Permission permission, Scope scope) {
-        return byPolicies(permission, scope)
+        return withinOwnPolicies(permission.action(), scope)
+                .map(admitted -> admitted.evaluateAdmitted(permission, scope))
+                .orElseGet(() -> refusalByOwnPolicies(permission.action(), scope));
+    }
+
+    private Decision evaluateAdmitted(Permission permission, Scope scope) {
+        return bySessionAndVolume(permission, scope)
                 .or(() -> byRoleOrGrant(permission.access(), scope))
                 .or(() -> byTeam(permission, scope))
                 .or(() -> needsGrants ? Optional.empty() : policies.decideByAcl(principal, permission, scope))
@@ -418,7 +471,7 @@ public final class Authorizer {
     public boolean admitsTeam(String action, String volume) {
         Scope scope = Scope.bucket(volume, "");
         Optional<Decision> decision = principal.users().stream()
-                .filter(user -> user.team().exists())
+                .filter(user -> user.team().exists() && isWithinOwnPolicies(user, action, scope))
                 .flatMap(user -> user.grants().stream()
                         .filter(grant -> grant.covers(volume))
                         .map(grant -> Decision.byGrant(grant, user)))
@@ -435,6 +488,12 @@ public final class Authorizer {
     }
 
     private Optional<Decision> byPolicies(Permission permission, Scope scope) {
+        return withinOwnPolicies(permission.action(), scope)
+                .map(admitted -> admitted.bySessionAndVolume(permission, scope))
+                .orElseGet(() -> Optional.of(refusalByOwnPolicies(permission.action(), scope)));
+    }
+
+    private Optional<Decision> bySessionAndVolume(Permission permission, Scope scope) {
         String action = permission.action();
         if (!isWithinSession(action, scope)) {
             return Optional.of(new Decision(false, "session policy"));
@@ -446,9 +505,12 @@ public final class Authorizer {
 
     /** Whether the policy of the volume denies something for every key of a scope, and not just for some. */
     boolean isDeniedForAll(Permission permission, Scope scope) {
+        // A user whose own policies refuse the listing must not exempt the person's other users from a Deny.
+        Authorizer asked = withinOwnPolicies(permission.action(), Scope.bucket(scope.volume(), scope.key()))
+                .orElse(this);
         return askPolicy(
                         permission.action(),
-                        each -> askForEachUser(policies::denyAll, each, permission.access(), scope))
+                        each -> asked.askForEachUser(policies::denyAll, each, permission.access(), scope))
                 .filter(decision -> !decision.allowed())
                 .isPresent();
     }
@@ -488,23 +550,25 @@ public final class Authorizer {
         Optional<Policies> session = principal.sessionPolicy();
         return session.isEmpty()
                 || !action.isEmpty()
-                        && Stream.of(action, needsGrants ? VERSION_ACTIONS.getOrDefault(action, action) : action)
+                        && neededFor(action)
                                 .allMatch(each -> session.get()
                                         .decide(principal, conditions, each, scope)
                                         .filter(Decision::allowed)
                                         .isPresent());
     }
 
-    /** Whether the session policy or the policy of the volume denies something, so that no other rule can allow it. */
+    /** Whether the users' own policies, the session policy or the policy of the volume deny something, so that no other rule can allow it. */
     public boolean isForbidden(Permission permission, Scope scope) {
         return byPolicies(permission, scope)
                 .filter(decision -> !decision.allowed())
                 .isPresent();
     }
 
-    /** Whether a role or a grant gives this access, whatever policies and access control lists say. */
-    public boolean hasGrant(Access needed, Scope scope) {
-        return byRoleOrGrant(needed, scope).isPresent();
+    /** Whether a role or a grant gives a permission within its user's own policies, whatever the volume's policy and ACLs say. */
+    public boolean hasGrant(Permission permission, Scope scope) {
+        return withinOwnPolicies(permission.action(), scope)
+                .flatMap(admitted -> admitted.byRoleOrGrant(permission.access(), scope))
+                .isPresent();
     }
 
     private Optional<Decision> byRoleOrGrant(Access needed, Scope scope) {
@@ -516,6 +580,9 @@ public final class Authorizer {
     private Optional<Decision> byRoleOrGrant(User user, Access needed, Scope scope) {
         if (user.clusterRole() == ClusterRole.ADMIN) {
             return Optional.of(new Decision(true, "cluster role Admin of " + user.name()));
+        }
+        if (user.hasPolicyAsGrant()) {
+            return Optional.of(new Decision(true, "policy of user " + user.name()));
         }
         for (AccessGrant grant : user.grants()) {
             boolean covers = scope.isPrefix()
@@ -549,7 +616,9 @@ public final class Authorizer {
 
     /** Whether a response may show a key that the request has not named. A policy that lets everyone read a key does not publish its name. */
     public boolean mayName(String volume, String key) {
-        return hasGrant(Access.READ_ONLY, Scope.key(volume, key))
+        return withinOwnPolicies(Permission.LIST.action(), Scope.below(volume, key))
+                        .filter(listing -> listing.hasGrant(Permission.READ, Scope.key(volume, key)))
+                        .isPresent()
                 && allows(Permission.READ, Scope.key(volume, key))
                 && !isForbidden(Permission.LIST, Scope.below(volume, key));
     }
@@ -568,8 +637,9 @@ public final class Authorizer {
     public void check(Permission permission, Scope scope) {
         Decision decision = decide(permission, scope);
         if (!decision.allowed()) {
-            // Only a user who has the grant learns that there is a policy.
-            throw hasGrant(permission.access(), scope)
+            // Only a user who has the grant learns that the volume has a policy.
+            throw hasGrant(permission, scope)
+                            || withinOwnPolicies(permission.action(), scope).isEmpty()
                     ? denial(permission, scope, decision)
                     : forbidden("user '" + principal.name() + "' needs "
                             + permission.access().title() + " access to " + scope
@@ -661,22 +731,38 @@ public final class Authorizer {
     /**
      * Checks that the principal may create a volume.
      *
+     * @param settings the IAM actions for the settings that it gets, which the own policies of its creator must allow too
      * @return the user who becomes its owner; "" if only the cluster role Operator allows it, which gives no access to data
      * @throws Problem 403
      */
-    public String checkCreates(String volume) {
+    public String checkCreates(String volume, String... settings) {
         Scope all = Scope.below(volume, "");
-        if (!isWithinSession("s3:CreateBucket", Scope.bucket(volume, ""))) {
+        if (!isWithinSession(CREATE_BUCKET, Scope.bucket(volume, ""))) {
             check(Permission.MANAGE, all);
         }
-        for (User user : principal.users()) {
+        List<String> actions =
+                Stream.concat(Stream.of(CREATE_BUCKET), Stream.of(settings)).toList();
+        Scope bucket = Scope.bucket(volume, "");
+        List<User> creators = principal.users().stream()
+                .filter(user -> actions.stream().allMatch(action -> isWithinOwnPolicies(user, action, bucket)))
+                // The new volume would adopt that data, and no IAM action stands for bringing a volume back.
+                .filter(user -> !user.restrictions().hasPolicies()
+                        || policies.owner(volume).isPresent()
+                        || !policies.hasDeletedData(volume))
+                .toList();
+        for (String action : actions) {
+            if (withinOwnPolicies(action, bucket).isEmpty()) {
+                check(implied(action), bucket);
+            }
+        }
+        for (User user : creators) {
             Optional<Decision> decision = byRoleOrGrant(user, Access.ADMIN, all);
             if (decision.isPresent()) {
                 remember(decision.get(), all.toString());
                 return user.name();
             }
         }
-        for (User user : principal.users()) {
+        for (User user : creators) {
             for (AccessGrant grant : user.grants()) {
                 if (grant.letsOwn(volume) && !isTaken(volume)) {
                     remember(Decision.byGrant(grant, user), all.toString());
@@ -688,38 +774,81 @@ public final class Authorizer {
         return "";
     }
 
-    private boolean isTaken(String volume) {
+    /** Whether a volume or the data of a deleted one has a name, without checking rights. */
+    public boolean isTaken(String volume) {
         return policies.owner(volume).isPresent() || policies.hasDeletedData(volume);
     }
 
     /** Whether the principal may create a volume of this name while it is free, and so may learn whether it is. */
     public boolean mayOwn(String volume) {
-        return principal.grants().anyMatch(grant -> grant.letsOwn(volume));
+        return principal.users().stream()
+                .anyMatch(user ->
+                        (user.hasPolicyAsGrant() || user.grants().stream().anyMatch(grant -> grant.letsOwn(volume)))
+                                && isWithinOwnPolicies(user, CREATE_BUCKET, Scope.bucket(volume, "")));
     }
 
     /** Checks that the principal may write some of a volume's keys. @throws Problem 403 */
     public void checkWritesAnywhere(String volume) {
         boolean allowed = principal.clusterRole() == ClusterRole.ADMIN
                 || principal.sessionPolicy().isEmpty()
-                        && principal
-                                .grants()
-                                .anyMatch(grant ->
-                                        grant.covers(volume) && grant.access().compareTo(Access.READ_WRITE) >= 0);
+                        && principal.users().stream().anyMatch(user -> writesAnywhere(user, volume));
         if (!allowed) {
             check(Permission.WRITE, Scope.below(volume, ""));
         }
     }
 
+    private boolean writesAnywhere(User user, String volume) {
+        List<String> prefixes = user.grantsWithinPolicies().stream()
+                .filter(grant -> grant.covers(volume) && grant.access().compareTo(Access.READ_WRITE) >= 0)
+                .map(AccessGrant::keyPrefix)
+                .toList();
+        if (prefixes.isEmpty() || !user.restrictions().hasPolicies()) {
+            return !prefixes.isEmpty();
+        }
+        return policies.sampleKeys(principal, volume, prefixes).stream()
+                .anyMatch(key -> isWithinOwnPolicies(user, Permission.WRITE.action(), Scope.key(volume, key)));
+    }
+
+    /** Checks a write that creates its volume. A grant for writing is enough, unless its user has own policies. @throws Problem 403 */
+    public void checkCreatesByWriting(String volume) {
+        checkWritesAnywhere(volume);
+        if (principal.hasOwnPolicies()
+                && principal.users().stream()
+                        .noneMatch(user -> !user.restrictions().hasPolicies() && writesAnywhere(user, volume))) {
+            checkCreates(volume);
+        }
+    }
+
     /** Whether the principal may know that a volume exists, and its settings, usage and the names of its snapshots. */
     public boolean sees(String volume) {
-        return knows(volume) && isWithinSession(Permission.LIST.action(), Scope.bucket(volume, ""));
+        return showsToSomeUser(volume, own -> own.allowSomeListing(volume))
+                && isWithinSession(Permission.LIST.action(), Scope.bucket(volume, ""));
     }
 
     /** Whether the principal's users may know that a volume exists, whatever the session policy says. */
     public boolean knows(String volume) {
+        return showsToSomeUser(volume, own -> own.concern(volume));
+    }
+
+    /** Whether ListBuckets shows a volume, whatever the session policy says. */
+    public boolean showsAsBucket(String volume, String owner) {
+        return showsToSomeUser(volume, own -> own.showBucket(volume))
+                || principal.users().stream()
+                        .anyMatch(user ->
+                                user.name().equals(owner) && ownPolicies(user).showBucket(volume));
+    }
+
+    /** Whether the own policies of some user, if it has some, allow a ListBuckets that shows nothing. */
+    public boolean mayListNoBuckets() {
+        return withinOwnPolicies(OwnPolicies.LIST_BUCKETS, Scope.bucket("", "")).isPresent();
+    }
+
+    private boolean showsToSomeUser(String volume, Predicate<OwnPolicies> isShown) {
         return principal.users().stream()
-                .anyMatch(user -> user.clusterRole().includes(ClusterRole.VIEWER)
-                        || user.grants().stream().anyMatch(grant -> grant.covers(volume) || owns(user, grant, volume)));
+                .filter(user -> user.clusterRole().includes(ClusterRole.VIEWER)
+                        || user.grantsWithinPolicies().stream()
+                                .anyMatch(grant -> grant.covers(volume) || owns(user, grant, volume)))
+                .anyMatch(user -> !user.restrictions().hasPolicies() || isShown.test(ownPolicies(user)));
     }
 
     private static Problem forbidden(String detail) {

@@ -81,6 +81,7 @@ public final class LiftedRestrictions {
 
     private boolean hasGrant(UserInfo user, String volume) {
         return user.clusterRole().equals("Admin")
+                || (user.policy() != null && user.grants().isEmpty())
                 || user.grants().stream()
                         .filter(grant ->
                                 new AccessGrant(grant.volume(), "", AccessGrant.Access.READ_ONLY).covers(volume))

@@ -129,6 +129,16 @@ public record Principal(
                 .orElse(ClusterRole.NONE);
     }
 
+    /** Whether one of the users has a policy or a permissions boundary. */
+    public boolean hasOwnPolicies() {
+        for (User user : users) {
+            if (user.restrictions().hasPolicies()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     public Stream<AccessGrant> grants() {
         return users.stream().flatMap(user -> user.grants().stream());
     }

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -18,7 +19,7 @@ import java.util.stream.Stream;
 public interface Users {
     /**
      * @param accessKeyId the newest of the user's access keys
-     * @param suspended whether all requests of the user are refused
+     * @param suspended whether an administrator has suspended the user; the accessor also counts an expiry
      * @param subjects whose tokens sign in as this user
      * @param incarnation a short id that differs from that of every other user, also of an earlier one with this name
      * @param keysRevoked when the user's access keys were last revoked, in whole seconds; the epoch if never
@@ -36,8 +37,11 @@ public interface Users {
             String incarnation,
             Instant keysRevoked,
             Map<AccessGrant, Instant> grantTimes,
-            Team team) {
+            Team team,
+            UserRestrictions restrictions) {
         public User {
+            // No policy could restrict what a role allows. Kubernetes refuses the combination.
+            clusterRole = restrictions.hasPolicies() ? ClusterRole.NONE : clusterRole;
             grants = List.copyOf(grants);
             subjects = List.copyOf(subjects);
             grantTimes = Map.copyOf(grantTimes);
@@ -67,7 +71,29 @@ public interface Users {
                     incarnation,
                     keysRevoked,
                     Map.of(),
-                    Team.NONE);
+                    Team.NONE,
+                    UserRestrictions.NONE);
+        }
+
+        /** Whether all requests of the user are refused, because it is suspended or has expired. */
+        @Override
+        public boolean suspended() {
+            return suspended || restrictions.hasExpired();
+        }
+
+        /** Whether the user is suspended regardless of its expiry. */
+        public boolean isSuspendedByHand() {
+            return suspended;
+        }
+
+        /** Whether the user's policy stands in for grants, as if it narrowed {@link AccessGrant#EVERYTHING}. */
+        public boolean hasPolicyAsGrant() {
+            return grants.isEmpty() && !restrictions.policy().isEmpty();
+        }
+
+        /** Returns the grants that count as far as the user's own policies allow. Only the Authorizer can tell how far that is. */
+        public List<AccessGrant> grantsWithinPolicies() {
+            return hasPolicyAsGrant() ? List.of(AccessGrant.EVERYTHING) : grants;
         }
 
         /** Returns the name under which the user's requests count towards limits. No user can have the name of a team. */
@@ -83,7 +109,7 @@ public interface Users {
         /** Returns all that gives the user access to data, with the time since which it has done so. */
         public Map<AccessGrant, Instant> datedGrants() {
             return Stream.concat(
-                            grants.stream(),
+                            grantsWithinPolicies().stream(),
                             clusterRole == ClusterRole.ADMIN ? Stream.of(AccessGrant.EVERYTHING) : Stream.empty())
                     .distinct()
                     .collect(Collectors.toMap(grant -> grant, grant -> grantTimes.getOrDefault(grant, Instant.EPOCH)));
@@ -100,7 +126,7 @@ public interface Users {
         /** Returns a suspension for each of the {@link #people} if the user is suspended. */
         public List<Suspension> suspensions(String uid, long generation, boolean isOver) {
             return people().stream()
-                    .filter(person -> suspended)
+                    .filter(person -> suspended())
                     .map(person -> new Suspension(person, incarnation, uid, 2 * generation + (isOver ? 1 : 0)))
                     .toList();
         }
@@ -292,7 +318,8 @@ public interface Users {
      * @param name DNS label
      * @throws MoorageException ALREADY_EXISTS
      */
-    AccessKey create(String name, ClusterRole role, List<AccessGrant> grants, RateLimits limits);
+    AccessKey create(
+            String name, ClusterRole role, List<AccessGrant> grants, RateLimits limits, UserRestrictions restrictions);
 
     /**
      * Creates a user with an access key from another store.
@@ -304,12 +331,13 @@ public interface Users {
             ClusterRole role,
             List<AccessGrant> grants,
             RateLimits limits,
+            UserRestrictions restrictions,
             String accessKeyId,
             String secret);
 
-    /** Creates a user without rate limits. */
+    /** Creates a user without rate limits and restrictions. */
     default AccessKey create(String name, ClusterRole role, List<AccessGrant> grants) {
-        return create(name, role, grants, RateLimits.NONE);
+        return create(name, role, grants, RateLimits.NONE, UserRestrictions.NONE);
     }
 
     /**
@@ -321,7 +349,13 @@ public interface Users {
         return update(
                 name,
                 new UserChange(
-                        Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), limits, user -> {}));
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        limits,
+                        UnaryOperator.identity(),
+                        user -> {}));
     }
 
     /** A change of a user; empty fields stay as they are. The check sees the state that is replaced, and throws to prevent the change. */
@@ -331,6 +365,7 @@ public interface Users {
             Optional<List<Subject>> subjects,
             Optional<Boolean> suspended,
             RateLimits.Update rateLimits,
+            UnaryOperator<UserRestrictions> restrictions,
             Consumer<User> check) {}
 
     /**

@@ -208,7 +208,7 @@ final class AuthorizedStore implements FileOperations {
     /** A user whom only a policy or an ACL lets list learns no more about an unreadable file than S3 shows. */
     private Entry asListed(Entry entry) {
         Scope file = Scope.object(volume, entry.getKey(), () -> Optional.of(entry));
-        return authorizer.hasGrant(Permission.READ.access(), file) || authorizer.allows(Permission.READ, file)
+        return authorizer.hasGrant(Permission.READ, file) || authorizer.allows(Permission.READ, file)
                 ? withoutDeniedMetadata(entry)
                 : entry.toBuilder()
                         .clearMetadata()

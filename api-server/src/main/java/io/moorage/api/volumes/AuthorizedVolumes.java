@@ -161,7 +161,7 @@ public record AuthorizedVolumes(VolumeAccess volumes) {
             exchange.audit().setChange();
             exchange.audit().setAddress(volume, "");
             exchange.audit().addOption("createVolume");
-            exchange.authorizer().checkWritesAnywhere(volume);
+            exchange.authorizer().checkCreatesByWriting(volume);
             try {
                 volumes.plane()
                         .createVolume(

@@ -4,6 +4,8 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.base.Suppliers;
 import io.moorage.api.security.Authorizer;
+import io.moorage.api.security.Authorizer.Permission;
+import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.security.Principal;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.User;
@@ -78,7 +80,11 @@ final class ReaderAdmission {
     }
 
     boolean isBefore(Change change) {
-        return isBefore(change.getVersion(), change.getTimeMs(), grant -> grant.covers(volume, change.getKey()))
+        return isBefore(
+                        change.getVersion(),
+                        change.getTimeMs(),
+                        Scope.key(volume, change.getKey()),
+                        grant -> grant.covers(volume, change.getKey()))
                 && !(retained.get().hasVersions()
                         && volumes.store(volume)
                                 .versions()
@@ -88,12 +94,20 @@ final class ReaderAdmission {
     }
 
     boolean isBefore(LoggedCommand command) {
-        return isBefore(command.getVersion(), command.getTimestampMs(), grant -> grant.coversAll(volume, ""));
+        return isBefore(
+                command.getVersion(),
+                command.getTimestampMs(),
+                Scope.below(volume, ""),
+                grant -> grant.coversAll(volume, ""));
     }
 
-    private boolean isBefore(long version, long timeMs, Predicate<AccessGrant> covers) {
+    private boolean isBefore(long version, long timeMs, Scope scope, Predicate<AccessGrant> covers) {
         Principal reader = authorizer.principal();
         for (User user : reader.users()) {
+            // The reader may have its rights through another user, which was admitted later.
+            if (reader.users().size() > 1 && !readsWithinOwnPolicies(user, scope)) {
+                continue;
+            }
             for (Map.Entry<AccessGrant, Instant> dated : user.datedGrants().entrySet()) {
                 boolean owns = authorizer.owns(user, dated.getKey(), volume);
                 if ((owns || covers.test(dated.getKey()))
@@ -104,6 +118,11 @@ final class ReaderAdmission {
             }
         }
         return version <= retained.get().oldestState();
+    }
+
+    private boolean readsWithinOwnPolicies(User user, Scope scope) {
+        return authorizer.isWithinOwnPolicies(user, Permission.READ.action(), scope)
+                && authorizer.isWithinOwnPolicies(user, Permission.LIST.action(), Scope.below(volume, scope.key()));
     }
 
     private long firstRead(User user, boolean asOwner) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.moorage.admin.control.RateLimits;
 import io.moorage.api.limits.RequestSlots;
 import io.moorage.api.users.Team;
+import io.moorage.api.users.UserRestrictions;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.api.users.Users.User;
 import java.time.Instant;
@@ -63,6 +64,7 @@ class PrincipalSharesTest {
                 name,
                 Instant.EPOCH,
                 Map.of(),
-                new Team(team, RateLimits.NONE, Set.of()));
+                new Team(team, RateLimits.NONE, Set.of()),
+                UserRestrictions.NONE);
     }
 }

@@ -65,16 +65,29 @@ public final class UserCommands extends CliCommand.Group {
         @Mixin
         private RateLimitOptions rateLimits;
 
+        @Mixin
+        private RestrictionOptions restrictions;
+
         @Override
         protected ExitCode run() throws IOException {
-            if (grants.isEmpty() && clusterRole == null) {
-                throw Failure.usage("say what " + name + " may do, with --grant VOLUME:ACCESS or --cluster-role ROLE");
+            String policy = restrictions.policy();
+            if (grants.isEmpty() && clusterRole == null && Strings.isNullOrEmpty(policy)) {
+                throw Failure.usage("say what " + name
+                        + " may do, with --grant VOLUME:ACCESS, --policy FILE or --cluster-role ROLE");
             }
             List<UserInfo.Grant> rights =
                     grants.stream().map(Create::parseGrant).toList();
-            AccessKey key = importKey == null ? new AccessKey(null, null) : AccessKey.read(importKey);
-            UserInfo.Request body =
-                    new UserInfo.Request(name, clusterRole, rights, rateLimits.changes(), key.id(), key.secret());
+            AccessKey key = importKey == null ? new AccessKey(null, null) : AccessKey.readForImport(importKey);
+            UserInfo.Request body = new UserInfo.Request(
+                    name,
+                    clusterRole,
+                    rights,
+                    rateLimits.changes(),
+                    key.id(),
+                    key.secret(),
+                    policy,
+                    restrictions.boundary(),
+                    restrictions.expirationTime());
             UserInfo user = session.client().users().create(body);
             if (session.json()) {
                 session.printJson(user);
@@ -97,7 +110,10 @@ public final class UserCommands extends CliCommand.Group {
         }
     }
 
-    @Command(name = "ls", aliases = "list", description = "Lists users with their grants and rate limits.")
+    @Command(
+            name = "ls",
+            aliases = "list",
+            description = "Lists users with their grants, rate limits and restrictions.")
     static final class Ls extends CliCommand {
         @Override
         protected ExitCode run() throws IOException {
@@ -106,7 +122,8 @@ public final class UserCommands extends CliCommand.Group {
                 session.printJson(users);
                 return ExitCode.DONE;
             }
-            Table table = new Table().row("NAME", "ACCESS KEY", "SUSPENDED", "CLUSTER ROLE", "GRANTS", "RATE LIMITS");
+            Table table = new Table()
+                    .row("NAME", "ACCESS KEY", "SUSPENDED", "CLUSTER ROLE", "GRANTS", "RATE LIMITS", "RESTRICTIONS");
             for (UserInfo user : users.items()) {
                 table.row(
                         user.name(),
@@ -114,7 +131,8 @@ public final class UserCommands extends CliCommand.Group {
                         user.suspended() ? "yes" : "no",
                         user.clusterRole(),
                         grants(user.grants()),
-                        RateLimitOptions.describe(user.rateLimits()));
+                        RateLimitOptions.describe(user.rateLimits()),
+                        user.describeRestrictions().isEmpty() ? "-" : user.describeRestrictions());
             }
             session.print(table);
             return ExitCode.DONE;
@@ -123,7 +141,8 @@ public final class UserCommands extends CliCommand.Group {
 
     @Command(
             name = "set",
-            description = "Changes the rate limits of a user. All API servers apply them within seconds.")
+            description =
+                    "Changes the rate limits, the policies or the expiry of a user. All API servers apply them within seconds.")
     static final class Update extends CliCommand {
         @Parameters(paramLabel = "NAME", description = "name of the user")
         private String name;
@@ -131,13 +150,29 @@ public final class UserCommands extends CliCommand.Group {
         @Mixin
         private RateLimitOptions rateLimits;
 
+        @Mixin
+        private RestrictionOptions restrictions;
+
         @Override
         protected ExitCode run() throws IOException {
             RequestRates.Changes limits = rateLimits.changes();
-            if (limits == null) {
-                throw Failure.usage("nothing to change: give --requests-per-second or --bytes-per-second");
+            if (limits == null && restrictions.isEmpty()) {
+                throw Failure.usage(
+                        "nothing to change: give --requests-per-second or --bytes-per-second, or else --policy, --permissions-boundary or --expiration-time");
             }
-            UserInfo user = session.client().users().update(name, new UserInfo.Changes(null, null, null, null, limits));
+            UserInfo user = session.client()
+                    .users()
+                    .update(
+                            name,
+                            new UserInfo.Changes(
+                                    null,
+                                    null,
+                                    null,
+                                    null,
+                                    limits,
+                                    restrictions.policy(),
+                                    restrictions.boundary(),
+                                    restrictions.expirationTime()));
             session.printAnswer(user, "user " + name + " is changed");
             return ExitCode.DONE;
         }
@@ -182,11 +217,14 @@ public final class UserCommands extends CliCommand.Group {
                 session.printJson(user);
                 return ExitCode.DONE;
             }
-            session.print(new Table()
+            Table table = new Table()
                     .row("NAME", user.name())
                     .row("CLUSTER ROLE", user.clusterRole())
-                    .row("GRANTS", grants(user.grants()))
-                    .row("RATE LIMITS", RateLimitOptions.describe(user.rateLimits()))
+                    .row("GRANTS", grants(user.grants()));
+            if (user.accountsWithPolicies() != null) {
+                table.row("POLICY OF", String.join(" ", user.accountsWithPolicies()));
+            }
+            session.print(table.row("RATE LIMITS", RateLimitOptions.describe(user.rateLimits()))
                     .row("CREDENTIAL", user.credential()));
             return ExitCode.DONE;
         }

@@ -28,6 +28,9 @@ public record AccessKey(String id, String secret) {
     /** AWS tools take a value as it is, without quotes and comments. In a file with this line, so does this class. */
     private static final String VERBATIM = "# Values are verbatim: quotes, '#' and ';' are part of them.";
 
+    /** The form of the secrets that AWS, MinIO and Moorage generate. */
+    private static final Pattern GENERATED_SECRET = Pattern.compile("[A-Za-z0-9+/_-]{40}");
+
     private static final Pattern QUOTED = Pattern.compile("([\"'])(.*?)\\1;?(\\s+[#;].*)?");
     private static final Pattern SETTING = Pattern.compile(
             "(?:export\\s+|set\\s+|\\$env:)?(" + ID + "|" + SECRET + ")\\s*=\\s*(.*)", Pattern.CASE_INSENSITIVE);
@@ -52,10 +55,22 @@ public record AccessKey(String id, String secret) {
      * @throws Failure if the file has no whole key, or several and none of them is the default
      */
     public static AccessKey read(Path file) throws IOException {
+        return read(file, false);
+    }
+
+    /**
+     * Like {@link #read}, for a key that a user is about to get. Its secret may have " #" or " ;", so only a quoted or a generated one can
+     * be followed by a comment. A secret that was cut would be accepted ever after, in place of the real one.
+     */
+    public static AccessKey readForImport(Path file) throws IOException {
+        return read(file, true);
+    }
+
+    private static AccessKey read(Path file, boolean isImport) throws IOException {
         String text = UserText.readLeniently(file);
         Map<String, Map<String, String>> profiles = text.matches("(?s)[\\h\\s]*\\{.*")
                 ? readJson(file, text.replace('\u00a0', ' '))
-                : readProfiles(file, text);
+                : readProfiles(file, text, isImport);
         if (profiles.size() > 1 && !profiles.containsKey(PROFILE)) {
             throw Failure.usage(file + " has keys in " + String.join(" and ", profiles.keySet())
                     + "; keep one, or name it " + PROFILE);
@@ -72,7 +87,7 @@ public record AccessKey(String id, String secret) {
     }
 
     /** Returns the id and the secret of each profile that has one of them. */
-    private static Map<String, Map<String, String>> readProfiles(Path file, String text) {
+    private static Map<String, Map<String, String>> readProfiles(Path file, String text, boolean isImport) {
         Map<String, Map<String, String>> profiles = new LinkedHashMap<>();
         String section = NO_PROFILE;
         boolean isVerbatim = text.replace('\u00a0', ' ').contains(VERBATIM);
@@ -85,7 +100,12 @@ public record AccessKey(String id, String secret) {
                 section = line.replaceFirst("^\\[\\s*profile\\s", "[").replaceAll("[#;].*|\\s", "");
             } else if (setting.matches()) {
                 String name = setting.group(1).toLowerCase(Locale.ROOT);
-                String value = isVerbatim ? setting.group(2) : plain(setting.group(2));
+                String written = setting.group(2);
+                boolean isWhole = isImport
+                        && name.equals(SECRET)
+                        && !QUOTED.matcher(written).matches()
+                        && !GENERATED_SECRET.matcher(plain(written)).matches();
+                String value = isVerbatim || isWhole ? written : plain(written);
                 String earlier = profiles.computeIfAbsent(section, key -> new HashMap<>())
                         .put(name, value);
                 if (earlier != null && !earlier.equals(value)) {

@@ -188,7 +188,8 @@ final class DeclaredResources {
         ObjectNode spec =
                 live.map(found -> found.withObject("/spec").deepCopy()).orElseGet(user::objectNode);
         user.set("spec", spec);
-        spec.remove(List.of("suspended", "secretName", "importKeyFrom"));
+        spec.remove(
+                List.of("suspended", "secretName", "importKeyFrom", "policy", "permissionsBoundary", "expirationTime"));
         spec.put("clusterRole", "Admin").putObject("clusterRef").put("name", LocalCluster.NAME);
         delete(USERS, ADMIN);
         delete(SECRETS, ADMIN);

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,24 @@ class AccessKeyTest {
                 "\uFEFF[default] # Müller\r\nAWS_ACCESS_KEY_ID=id ; old\r\naws_secret_access_key = \"a/b=\" \r\n\r\n";
         assertThat(AccessKey.read(Files.writeString(directory.resolve("credentials"), text, charset)))
                 .isEqualTo(new AccessKey("id", "a/b="));
+    }
+
+    @Test
+    void importsASecretWithAHashWhole() throws IOException {
+        String generated = "a/b+".repeat(10);
+        Map<String, String> secrets = Map.of(
+                "our key #2 of 3",
+                "our key #2 of 3",
+                "' our key ' # old",
+                " our key ",
+                generated + " # old",
+                generated);
+        for (Map.Entry<String, String> secret : secrets.entrySet()) {
+            Path file = Files.writeString(
+                    directory.resolve("credentials"),
+                    "aws_access_key_id = id\naws_secret_access_key = " + secret.getKey());
+            assertThat(AccessKey.readForImport(file).secret()).isEqualTo(secret.getValue());
+        }
     }
 
     @Test

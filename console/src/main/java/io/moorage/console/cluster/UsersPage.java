@@ -247,7 +247,10 @@ public final class UsersPage {
                 user.grants(),
                 user.subjects(),
                 user.suspended(),
-                user.rateLimits());
+                user.rateLimits(),
+                user.policy(),
+                user.permissionsBoundary(),
+                user.expirationTime());
     }
 
     /** Returns the name of the user, who must have the state that the form showed. */

@@ -12,6 +12,7 @@ import io.moorage.operator.user.KeySecret.AccessKeyPair;
 import io.moorage.protocol.config.UserText;
 import java.util.Base64;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /** Reads the access key that {@code spec.importKeyFrom} of a StorageUser names. */
@@ -25,6 +26,8 @@ final class KeyImport {
             super("spec.importKeyFrom: " + message);
         }
     }
+
+    private static final Pattern OUTER_LINE_ENDS = Pattern.compile("\\A\\n+|(?<!\\n)\\n+\\z");
 
     private KeyImport() {}
 
@@ -59,7 +62,7 @@ final class KeyImport {
             throw new UnusableImportException("Secret " + source.name() + " does not exist; create it with the entries "
                     + ImportedKeys.ID + " and " + ImportedKeys.SECRET + ", or remove the field to get a random key");
         }
-        AccessKeyPair keys = new AccessKeyPair(entry(secret, ImportedKeys.ID), entry(secret, ImportedKeys.SECRET));
+        AccessKeyPair keys = new AccessKeyPair(UserText.value(entry(secret, ImportedKeys.ID)), secretKey(secret));
         Optional<String> problem = ImportedKeys.findProblem(keys.id(), keys.secret());
         if (problem.isPresent()) {
             throw new UnusableImportException("in Secret " + source.name() + ", " + problem.get());
@@ -72,7 +75,7 @@ final class KeyImport {
             if (!other.getMetadata().getName().equals(user.getMetadata().getName())
                     && user.getSpec().clusterRef().equals(other.getSpec().clusterRef())
                     && other.getStatus() != null
-                    && (keys.id().equals(other.getStatus().accessKeyId())
+                    && (keys.id().equals(other.getStatus().currentKeyId())
                             || other.getStatus().formerKeys().stream()
                                     .anyMatch(former -> keys.id().equals(former.accessKeyId())))) {
                 throw new UnusableImportException(
@@ -83,8 +86,22 @@ final class KeyImport {
         return Optional.of(keys);
     }
 
+    /** Blanks at the ends belong to the secret. In a text that ends with a line end, an editor may as well have left them. */
+    private static String secretKey(Secret secret) throws UnusableImportException {
+        String text = entry(secret, ImportedKeys.SECRET);
+        String line = OUTER_LINE_ENDS.matcher(text).replaceAll("");
+        if (!line.equals(text) && !line.equals(UserText.value(line))) {
+            throw new UnusableImportException(
+                    "in Secret " + secret.getMetadata().getName() + ", " + ImportedKeys.SECRET
+                            + " has both blanks and a line end around it; remove the blanks, or the line end if they belong to the key");
+        }
+        return line;
+    }
+
     private static String entry(Secret secret, String name) {
         String data = secret.getData() == null ? null : secret.getData().get(name);
-        return data == null ? "" : UserText.value(Base64.getMimeDecoder().decode(data));
+        return data == null
+                ? ""
+                : UserText.decodeLeniently(Base64.getMimeDecoder().decode(data));
     }
 }

@@ -172,7 +172,7 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                             + " create the StorageUser anew with another spec.secretName");
         }
         if (actual == null
-                && (user.getStatus() == null || user.getStatus().accessKeyId() == null)
+                && (user.getStatus() == null || user.getStatus().currentKeyId() == null)
                 && Origin.isRestoredWithin(Origin.SECRET_PATIENCE, user, clock.instant())) {
             return refuse(user, Reason.AWAITING_RESTORE, Origin.awaiting("Secret " + secretName));
         }
@@ -204,6 +204,7 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                     user, Reason.KEYS_ADOPTED, "adopted the access key " + keys.keys() + " in Secret " + secretName);
         }
         Origin.record(user, context.getClient(), events);
+        Instant began = clock.instant();
         Optional<Explanation> obstacle = hasPods && !isSuspended(user)
                 ? KeyAcceptance.findObstacle(user, cluster.get(), context.getSecondaryResource(Role.class))
                 : Optional.empty();
@@ -215,7 +216,9 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
         if (obstacle.isPresent()) {
             return control.rescheduleAfter(OBSTACLE_CHECK);
         }
-        keys.nextEnd().ifPresent(until -> control.rescheduleAfter(RetryDelays.timer(clock.instant(), until)));
+        Stream.concat(keys.nextEnd().stream(), user.getSpec().expiration().filter(began::isBefore).stream())
+                .min(Instant::compareTo)
+                .ifPresent(until -> control.rescheduleAfter(RetryDelays.timer(clock.instant(), until)));
         return control;
     }
 
@@ -260,7 +263,7 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
                         user,
                         Reason.KEYS_IMPORTED,
                         "copied the access key " + imported.get() + " into Secret " + secretName);
-            } else if (user.getStatus() != null && user.getStatus().accessKeyId() != null) {
+            } else if (user.getStatus() != null && user.getStatus().currentKeyId() != null) {
                 events.warning(
                         user,
                         Reason.KEYS_REPLACED,
@@ -336,8 +339,8 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
         return now.isAfter(last) ? now : last.plusSeconds(1);
     }
 
-    private static boolean isSuspended(StorageUser user) {
-        return Boolean.TRUE.equals(user.getSpec().suspended());
+    private boolean isSuspended(StorageUser user) {
+        return Boolean.TRUE.equals(user.getSpec().suspended()) || user.getSpec().hasExpiredAt(clock.instant());
     }
 
     private StorageUserStatus status(StorageUser user, KeySecret keys, Optional<Explanation> obstacle) {
@@ -348,7 +351,11 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
             conditions.setUnreadyOnPurpose(
                     user,
                     new Explanation(
-                            Reason.SUSPENDED, "spec.suspended is true; the access keys stay in Secret " + secretName));
+                            Reason.SUSPENDED,
+                            (Boolean.TRUE.equals(user.getSpec().suspended())
+                                            ? "spec.suspended is true"
+                                            : "spec.expirationTime has passed")
+                                    + "; the access keys stay in Secret " + secretName));
         } else {
             Explanation works = new Explanation(Reason.KEYS_IN_SECRET, "the access keys are in Secret " + secretName);
             conditions
@@ -374,14 +381,24 @@ public final class StorageUserReconciler implements Reconciler<StorageUser> {
         List<FormerKey> former = keys.former().stream()
                 .map(each -> new FormerKey(each.keys().id(), each.until().toString()))
                 .toList();
-        Optional<FormerKey> newest = former.stream().findFirst();
-        return status.accessKeyId(keys.keys().id())
+        // API servers of the build fb9362f7 ignore these fields of the spec. They accept no key that only
+        // restrictedKeys names.
+        boolean isRestricted = user.getSpec().policy() != null
+                || user.getSpec().permissionsBoundary() != null
+                || user.getSpec().expirationTime() != null;
+        List<FormerKey> unrestricted = isRestricted ? List.of() : former;
+        Optional<FormerKey> newest = unrestricted.stream().findFirst();
+        return status.accessKeyId(isRestricted ? null : keys.keys().id())
+                .restrictedKeys(
+                        isRestricted
+                                ? new StorageUser.RestrictedKeys(keys.keys().id(), former)
+                                : null)
                 .secretRef(new Reference(secretName))
                 .rotation(keys.rotation().isEmpty() ? null : keys.rotation())
                 .rotationTime(keys.created().toString())
                 .formerAccessKeyId(newest.map(FormerKey::accessKeyId).orElse(null))
                 .formerExpirationTime(newest.map(FormerKey::expirationTime).orElse(null))
-                .earlierKeys(former.stream().skip(1).toList())
+                .earlierKeys(unrestricted.stream().skip(1).toList())
                 .conditions(conditions.list())
                 .build();
     }

@@ -1,6 +1,7 @@
 package io.moorage.operator.user;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.fabric8.kubernetes.api.model.ConfigMap;
@@ -610,6 +611,47 @@ class StorageUserReconcilerTest {
         restored.getMetadata()
                 .setAnnotations(Map.of(Moorage.ROTATE_ANNOTATION, "one", Origin.ANNOTATION, "u/former-uid"));
         assertThat(KeyImport.read(restored, kubernetes.client())).isEmpty();
+    }
+
+    @Test
+    void importsASecretWithBlanksWholeOrNotAtAll() {
+        ready(spec -> spec.importKeyFrom(new Reference("former")), "False KeyNotImported");
+        SecretBuilder former = new SecretBuilder()
+                .withNewMetadata()
+                .withName("former")
+                .endMetadata()
+                .addToData("accessKeyId", encode("minio-user"));
+        kubernetes.create(
+                former.addToData("secretAccessKey", encode("our key #2 \n")).build());
+        assertThatThrownBy(() -> KeyImport.read(user(), kubernetes.client()))
+                .hasMessageContaining("secretAccessKey has both blanks and a line end");
+        kubernetes.delete(Secret.class, "former");
+        kubernetes.create(
+                former.addToData("secretAccessKey", encode(" our key #2 ")).build());
+        annotate("zero");
+        awaitReady("True KeysInSecret");
+        assertThat(value("u", "secretAccessKey")).isEqualTo(" our key #2 ");
+    }
+
+    @Test
+    void restrictedKeysAreHiddenFromApiServersOfTheLastRelease() {
+        ready(spec -> spec.rotationGrace("1h"));
+        String former = value("u", "accessKeyId");
+        rotate("one");
+        kubernetes.client().resource(user()).unlock().edit(user -> {
+            user.setSpec(StorageUserSpecBuilder.builder(user.getSpec())
+                    .expirationTime("2020-01-01T00:00:00Z")
+                    .build());
+            return user;
+        });
+        awaitReady("False Suspended");
+        StorageUser.StorageUserStatus status = user().getStatus();
+        assertThat(status.accessKeyId()).isNull();
+        assertThat(status.formerAccessKeyId()).isNull();
+        assertThat(status.currentKeyId()).isEqualTo(value("u", "accessKeyId"));
+        assertThat(status.formerKeys())
+                .extracting(StorageUser.FormerKey::accessKeyId)
+                .containsExactly(former);
     }
 
     @Test

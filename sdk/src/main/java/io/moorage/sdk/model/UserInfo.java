@@ -4,6 +4,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +14,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param clusterRole None, Metrics, Viewer, Operator or Admin
  * @param secretAccessKey only in the answer that creates the key
+ * @param policy the user's own policy as JSON. The user may do only what it allows, and needs no grant
+ * @param permissionsBoundary a second policy, which must allow each request too
+ * @param expirationTime from which the user counts as suspended
  */
 @NullMarked
 public record UserInfo(
@@ -23,7 +28,46 @@ public record UserInfo(
         List<Subject> subjects,
         @Omitted @Nullable RequestRates rateLimits,
         Instant createdAt,
-        @Omitted @Nullable String secretAccessKey) {
+        @Omitted @Nullable String secretAccessKey,
+        @Omitted @Nullable String policy,
+        @Omitted @Nullable String permissionsBoundary,
+        @Omitted @Nullable Instant expirationTime) {
+    /** A user without a policy or an expiry. */
+    public UserInfo(
+            String name,
+            String accessKeyId,
+            boolean suspended,
+            String clusterRole,
+            List<Grant> grants,
+            List<Subject> subjects,
+            @Nullable RequestRates rateLimits,
+            Instant createdAt,
+            @Nullable String secretAccessKey) {
+        this(
+                name,
+                accessKeyId,
+                suspended,
+                clusterRole,
+                grants,
+                subjects,
+                rateLimits,
+                createdAt,
+                secretAccessKey,
+                null,
+                null,
+                null);
+    }
+
+    /** Names what restricts the user beside its grants, such as "policy, until 2030-12-31T23:00:00Z"; "" if nothing does. */
+    public String describeRestrictions() {
+        return Stream.of(
+                        policy == null ? "" : "policy",
+                        permissionsBoundary == null ? "" : "permissions boundary",
+                        expirationTime == null ? "" : "until " + expirationTime)
+                .filter(part -> !part.isEmpty())
+                .collect(Collectors.joining(", "));
+    }
+
     /**
      * A right for a volume.
      *
@@ -48,7 +92,21 @@ public record UserInfo(
             @Omitted @Nullable List<Grant> grants,
             @Omitted RequestRates.@Nullable Changes rateLimits,
             @Omitted @Nullable String accessKeyId,
-            @Omitted @Nullable String secretAccessKey) {
+            @Omitted @Nullable String secretAccessKey,
+            @Omitted @Nullable String policy,
+            @Omitted @Nullable String permissionsBoundary,
+            @Omitted @Nullable String expirationTime) {
+        /** Asks for a user without a policy or an expiry. */
+        public Request(
+                @Nullable String name,
+                @Nullable String clusterRole,
+                @Nullable List<Grant> grants,
+                RequestRates.@Nullable Changes rateLimits,
+                @Nullable String accessKeyId,
+                @Nullable String secretAccessKey) {
+            this(name, clusterRole, grants, rateLimits, accessKeyId, secretAccessKey, null, null, null);
+        }
+
         public static Request of(String name, Grant... grants) {
             return new Request(name, null, List.of(grants), null, null, null);
         }
@@ -60,22 +118,47 @@ public record UserInfo(
         }
     }
 
-    /** Changes a user. A null leaves a field as it is. */
+    /** Changes a user. A null leaves a field as it is, and "" removes a policy, a permissions boundary or an expiration time. */
     public record Changes(
             @Omitted @Nullable String clusterRole,
             @Omitted @Nullable List<Grant> grants,
             @Omitted @Nullable List<Subject> subjects,
             @Omitted @Nullable Boolean suspended,
-            @Omitted RequestRates.@Nullable Changes rateLimits) {}
+            @Omitted RequestRates.@Nullable Changes rateLimits,
+            @Omitted @Nullable String policy,
+            @Omitted @Nullable String permissionsBoundary,
+            @Omitted @Nullable String expirationTime) {
+        /** Leaves the policies and the expiry as they are. */
+        public Changes(
+                @Nullable String clusterRole,
+                @Nullable List<Grant> grants,
+                @Nullable List<Subject> subjects,
+                @Nullable Boolean suspended,
+                RequestRates.@Nullable Changes rateLimits) {
+            this(clusterRole, grants, subjects, suspended, rateLimits, null, null, null);
+        }
+    }
 
-    /** The sender of a request. Its accounts are the users whose rights it has. */
+    /** The sender of a request. Its accounts are the users whose rights it has, and some of them may have policies of their own. */
     public record Sender(
             String name,
             List<String> accounts,
             String clusterRole,
             List<Grant> grants,
             @Omitted @Nullable RequestRates rateLimits,
-            String credential) {}
+            String credential,
+            @Omitted @Nullable List<String> accountsWithPolicies) {
+        /** A sender whose users have no policies of their own. */
+        public Sender(
+                String name,
+                List<String> accounts,
+                String clusterRole,
+                List<Grant> grants,
+                @Nullable RequestRates rateLimits,
+                String credential) {
+            this(name, accounts, clusterRole, grants, rateLimits, credential, null);
+        }
+    }
 
     /**
      * Whether a user may do something, by which rule, and what opens the volume to everybody.

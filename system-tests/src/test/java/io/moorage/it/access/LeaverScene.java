@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 
 /** The StorageUsers of one person, a volume, and a model of what the person's credentials may read there. Each step changes both. */
@@ -236,6 +237,7 @@ final class LeaverScene implements AutoCloseable {
                         Optional.of(user.hasSubject ? List.of(user.subject) : List.of()),
                         Optional.of(user.isSuspended),
                         RateLimits.Update.NOTHING,
+                        UnaryOperator.identity(),
                         present -> {}));
     }
 

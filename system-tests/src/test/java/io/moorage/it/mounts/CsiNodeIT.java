@@ -10,6 +10,7 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.moorage.admin.control.RateLimits;
+import io.moorage.api.users.UserRestrictions;
 import io.moorage.api.users.Users.AccessKey;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.crds.CommonTypes.Reference;
@@ -283,7 +284,7 @@ class CsiNodeIT {
 
     private AccessKey addKey(String id) {
         return cluster.users.createWithKey(
-                "claim", ClusterRole.ADMIN, List.of(), RateLimits.NONE, id, "secret-of-" + id);
+                "claim", ClusterRole.ADMIN, List.of(), RateLimits.NONE, UserRestrictions.NONE, id, "secret-of-" + id);
     }
 
     private Process run(String part) throws IOException {

@@ -181,6 +181,12 @@ public final class BucketPolicy {
         return PolicyParser.read(json);
     }
 
+    /** Returns the statements of several policies as one, for a {@link PolicyOutline}. */
+    public static BucketPolicy join(Stream<BucketPolicy> policies) {
+        return new BucketPolicy(
+                policies.flatMap(policy -> policy.statements.stream()).toList());
+    }
+
     List<Statement> statements() {
         return statements;
     }
@@ -259,6 +265,21 @@ public final class BucketPolicy {
         return statements.stream()
                 .filter(statement -> !statement.allows() && statement.namesUsers() && statement.selects(named))
                 .anyMatch(statement -> statement.differsByUser() || !statement.selects(other));
+    }
+
+    /** Whether an Allow names a bucket or some of its keys, and no Deny without conditions takes all of that away. */
+    boolean mayAllowIn(String bucket, String user) {
+        return statements.stream()
+                        .anyMatch(statement -> statement.allows()
+                                && statement.actions().hasSomeWith("s3:", user)
+                                && (statement.resources().has(bucket, user)
+                                        || statement.resources().hasSomeWith(bucket + "/", user)))
+                && statements.stream()
+                        .noneMatch(statement -> !statement.allows()
+                                && statement.conditions().isEmpty()
+                                && statement.actions().hasAllWith("s3:", user)
+                                && statement.resources().has(bucket, user)
+                                && statement.resources().hasAllWith(bucket + "/", user));
     }
 
     /** Whether an Allow can apply to a user. */

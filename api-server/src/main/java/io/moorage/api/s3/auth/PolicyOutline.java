@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The places of a bucket that its policy names for a principal. It decides nothing: callers ask the {@link
+ * The places of a bucket that a policy names for a principal. It decides nothing: callers ask the {@link
  * io.moorage.api.security.Authorizer} about each place.
  */
 @NullMarked
@@ -50,7 +50,9 @@ public record PolicyOutline(BucketPolicy policy, String bucket, Principal princi
         List<String> beginnings = prefixes;
         // A Deny with NotResource leaves open only the keys that match both its exceptions and another rule. Each
         // further round cuts the samples at their wildcards, and continues them with the other patterns.
-        long rounds = 1 + 2 * resources.stream().filter(Selection::isNegated).count();
+        // The same holds for a user's own policies, which must all allow a key.
+        long rounds =
+                1 + 2 * resources.stream().filter(Selection::isNegated).count() + (principal.hasOwnPolicies() ? 2 : 0);
         for (int round = 0; round < Math.min(rounds, MAX_ROUNDS); round++) {
             int known = samples.size();
             beginnings.forEach(prefix -> resources.forEach(selection -> add(samples, selection, prefix)));
@@ -68,20 +70,11 @@ public record PolicyOutline(BucketPolicy policy, String bucket, Principal princi
 
     private void add(Set<String> samples, Selection selection, String prefix) {
         expanded(selection.patterns())
-                .flatMap(pattern -> remainders(pattern, bucket + "/" + prefix))
+                .flatMap(pattern -> PolicyPatterns.remainders(pattern, bucket + "/" + prefix))
                 .map(rest -> prefix + rest.replace("*", SampleKeys.ANY).replace("?", SampleKeys.ONE))
                 .filter(key -> !key.isEmpty() && key.length() <= StoreLimits.MAX_KEY_BYTES)
                 .limit(MAX_SAMPLES - samples.size())
                 .forEach(samples::add);
-    }
-
-    /** Returns the ends of a pattern that can remain after it has matched a text. A '*' that has matched can match more. */
-    private static Stream<String> remainders(String pattern, String text) {
-        return PolicyCondition.matchesSomeWith(pattern, text)
-                ? IntStream.rangeClosed(1, pattern.length())
-                        .filter(end -> PolicyCondition.matchesWildcards(pattern.substring(0, end), text))
-                        .mapToObj(end -> pattern.substring(pattern.charAt(end - 1) == '*' ? end - 1 : end))
-                : Stream.empty();
     }
 
     private Stream<String> expanded(List<String> texts) {

@@ -28,7 +28,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Parses bucket policies and session policies (IAM user guide, "Policy grammar") and refuses, by name, whatever would not be enforced. */
+/** Parses the policies of buckets, users and sessions (IAM user guide, "Policy grammar") and refuses, by name, whatever would not be enforced. */
 final class PolicyParser {
     static final ObjectMapper JSON = new ObjectMapper(JsonFactory.builder()
                     .streamReadConstraints(
@@ -76,20 +76,31 @@ final class PolicyParser {
                     PolicyCondition.Operator.values())
             .collect(Collectors.toMap(PolicyCondition.Operator::title, Function.identity()));
 
-    /** Null for a session policy, which has no principals and may name any resource. */
+    /** Null for the policy of a user or a session, which has no principals and may name any resource. */
     private final String bucket;
 
+    private final int maxBytes;
+
     PolicyParser(String bucket) {
-        this.bucket = bucket;
+        this(bucket, BucketPolicy.MAX_BYTES);
     }
 
-    static PolicyParser forSessions() {
-        return new PolicyParser(null);
+    private PolicyParser(String bucket, int maxBytes) {
+        this.bucket = bucket;
+        this.maxBytes = maxBytes;
+    }
+
+    static PolicyParser withoutPrincipals(int maxBytes) {
+        return new PolicyParser(null, maxBytes);
     }
 
     static JsonNode read(String json) {
-        if (json.getBytes(StandardCharsets.UTF_8).length > BucketPolicy.MAX_BYTES) {
-            throw malformed("A policy has at most " + BucketPolicy.MAX_BYTES + " bytes");
+        return read(json, BucketPolicy.MAX_BYTES);
+    }
+
+    private static JsonNode read(String json, int maxBytes) {
+        if (json.getBytes(StandardCharsets.UTF_8).length > maxBytes) {
+            throw malformed("A policy has at most " + maxBytes + " bytes");
         }
         try {
             return JSON.readTree(UserText.value(json));
@@ -99,7 +110,7 @@ final class PolicyParser {
     }
 
     BucketPolicy parse(String json) {
-        JsonNode document = read(json);
+        JsonNode document = read(json, maxBytes);
         if (!document.isObject()) {
             throw malformed(S3ErrorCode.MALFORMED_POLICY.message());
         }
@@ -169,7 +180,7 @@ final class PolicyParser {
         JsonNode node = statement.path(field);
         if (bucket == null) {
             if (!node.isMissingNode()) {
-                throw malformed("A session policy has no " + field + ": remove it");
+                throw malformed("A session policy or a user's policy has no " + field + ": remove it");
             }
             return Principals.ALL;
         }
@@ -204,7 +215,7 @@ final class PolicyParser {
         return matcher.group(1);
     }
 
-    /** A session policy may also name the actions and resources of other services, which match no request. */
+    /** A policy without principals may also name the actions and resources of other services, which match no request. */
     private Optional<String> action(String action) {
         String lower = action.toLowerCase(Locale.ROOT);
         boolean known = lower.startsWith("s3:")

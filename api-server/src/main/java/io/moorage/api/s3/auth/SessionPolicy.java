@@ -1,7 +1,5 @@
 package io.moorage.api.s3.auth;
 
-import com.github.benmanes.caffeine.cache.Cache;
-import com.github.benmanes.caffeine.cache.Caffeine;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.security.Authorizer.Decision;
@@ -24,13 +22,10 @@ public final class SessionPolicy implements Policies {
     /** Twice the limit of AWS, without white space. The policy travels in a header of every request. */
     private static final int MAX_BYTES = 4096;
 
-    private static final Cache<String, SessionPolicy> PARSED =
-            Caffeine.newBuilder().maximumSize(1000).build();
+    private final IdentityPolicy policy;
 
-    private final BucketPolicy statements;
-
-    private SessionPolicy(String json) {
-        this.statements = PolicyParser.forSessions().parse(json);
+    private SessionPolicy(IdentityPolicy policy) {
+        this.policy = policy;
     }
 
     /**
@@ -39,10 +34,10 @@ public final class SessionPolicy implements Policies {
      * @throws S3Exception MalformedPolicy, EntityTooLarge
      */
     public static String compact(String json) {
-        // AWS accepts an Allow without effect in a session policy, and tools generate them. It only leaves fewer
-        // rights.
-        PolicyReview.checkCanMatch(PolicyParser.forSessions().parse(json), statement -> !statement.allows());
         String compact = PolicyParser.read(json).toString();
+        IdentityPolicy.parse(json).findMistake().ifPresent(mistake -> {
+            throw new S3Exception(S3ErrorCode.MALFORMED_POLICY, mistake);
+        });
         int bytes = compact.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > MAX_BYTES) {
             throw new S3Exception(
@@ -54,18 +49,15 @@ public final class SessionPolicy implements Policies {
 
     /** @param json a result of {@link #compact} */
     static SessionPolicy of(String json) {
-        return PARSED.get(json, SessionPolicy::new);
+        return new SessionPolicy(IdentityPolicy.of(json));
     }
 
     @Override
     public Optional<Decision> decide(
             Principal principal, Supplier<Map<String, String>> conditions, String action, Scope scope) {
-        PolicyRequest request = PolicyRequest.of(principal, conditions.get(), action, scope);
-        boolean isAboutManyObjects =
-                scope.isPrefix() && !scope.isBucket() && !action.startsWith(Permission.LIST.action());
-        boolean isAllowed = isAboutManyObjects
-                ? action.startsWith(Permission.READ.action()) && statements.allowsAll(request, scope.key())
-                : statements.decide(request) == BucketPolicy.Decision.ALLOW;
+        boolean isAllowed =
+                (!IdentityPolicy.isAboutManyObjects(action, scope) || action.startsWith(Permission.READ.action()))
+                        && policy.allows(principal, conditions.get(), action, scope);
         return Optional.of(new Decision(isAllowed, "session policy"));
     }
 }

@@ -27,9 +27,11 @@ import io.moorage.protocol.v1.Entry;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /**
  * Decides which access control list a request may set, and serves the list and the ownership controls of a bucket. A list that gives
@@ -57,10 +59,22 @@ public final class AccessControlLists {
                 owner, bucketOwner, () -> users.all().stream().map(User::name).toList());
     }
 
+    /** Returns the IAM actions that AWS demands for the headers of a CreateBucket that open the bucket to others. */
+    static Stream<String> actionsOfNewBucket(S3Exchange exchange) {
+        boolean setsList = exchange.header(AclParser.CANNED)
+                        .filter(acl -> !acl.equals("private"))
+                        .isPresent()
+                || exchange.headers().names().stream()
+                        .anyMatch(name -> name.toLowerCase(Locale.ROOT).startsWith("x-amz-grant-"));
+        return Stream.concat(
+                Stream.of("s3:PutBucketAcl").filter(action -> setsList),
+                exchange.header("x-amz-object-ownership").map(ownership -> "s3:PutBucketOwnershipControls").stream());
+    }
+
     /** Whether the sender is what another account is at AWS: a policy or a list lets it in, not a grant. */
     private static boolean isGuest(S3Exchange exchange, Bucket bucket) {
         return !exchange.principal().is(bucket.owner())
-                && !exchange.http().authorizer().hasGrant(Access.READ_WRITE, Scope.key(bucket.name(), exchange.key()));
+                && !exchange.http().authorizer().hasGrant(Permission.WRITE, Scope.key(bucket.name(), exchange.key()));
     }
 
     /**

@@ -16,6 +16,7 @@ import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Checks the rights for S3 operations: asks the {@link Authorizer}, which all front ends share. What is particular to S3:
@@ -167,13 +168,20 @@ public final class Authorization {
     }
 
     /** Checks that the caller may create a bucket. @return its owner; "" = none @throws S3Exception AccessDenied */
-    String checkCreate(S3Exchange exchange, String name) {
+    String checkCreate(S3Exchange exchange, String name, boolean hasObjectLock) {
+        String[] settings = Stream.concat(
+                        AccessControlLists.actionsOfNewBucket(exchange),
+                        hasObjectLock
+                                ? Stream.of("s3:PutBucketObjectLockConfiguration", "s3:PutBucketVersioning")
+                                : Stream.empty())
+                .toArray(String[]::new);
         try {
-            return exchange.http().authorizer().checkCreates(name);
+            return exchange.http().authorizer().checkCreates(name, settings);
         } catch (Problem e) {
             // The name is taken, if only by the data of a deleted volume.
             Authorizer authorizer = exchange.http().authorizer();
             throw authorizer.mayOwn(name)
+                            && authorizer.isTaken(name)
                             && exchange.principal().sessionPolicy().isEmpty()
                     ? new S3Exception(S3ErrorCode.BUCKET_ALREADY_EXISTS)
                             .with("BucketName", name)
@@ -182,15 +190,23 @@ public final class Authorization {
         }
     }
 
-    /** @throws S3Exception AccessDenied if a session policy does not allow ListBuckets */
+    /** @throws S3Exception AccessDenied if a session policy does not allow ListBuckets, or the user's own policies allow it for no bucket */
     void checkListBuckets(S3Exchange exchange) {
         if (!exchange.http().authorizer().isWithinSession("s3:ListAllMyBuckets", Scope.bucket("", ""))) {
             throw denied("session policy");
         }
+        if (!exchange.http().authorizer().mayListNoBuckets()
+                && registry.all().stream().noneMatch(bucket -> isListed(exchange, bucket))) {
+            throw denied("policy of user " + exchange.principal().name());
+        }
     }
 
     /** Whether ListBuckets shows a bucket. */
-    boolean isVisible(S3Exchange exchange, Bucket bucket) {
+    boolean isListed(S3Exchange exchange, Bucket bucket) {
+        return exchange.http().authorizer().showsAsBucket(bucket.name(), bucket.owner());
+    }
+
+    private static boolean isVisible(S3Exchange exchange, Bucket bucket) {
         return exchange.principal().is(bucket.owner())
                 || exchange.http().authorizer().knows(bucket.name());
     }

@@ -93,7 +93,7 @@ public final class BucketOperations {
     }
 
     private void create(S3Exchange exchange, String name, CreateBucket request, boolean lock) throws IOException {
-        String owner = authorization.checkCreate(exchange, name);
+        String owner = authorization.checkCreate(exchange, name, lock);
         int replicas = replicas(request.location());
         boolean exists = registry.find(name).isPresent();
         // The second look-up finds a bucket that another request has created and filled meanwhile.
@@ -264,7 +264,7 @@ public final class BucketOperations {
         List<Bucket> page = registry.all().stream()
                 .filter(bucket ->
                         bucket.name().startsWith(prefix) && bucket.name().compareTo(after) > 0)
-                .filter(bucket -> authorization.isVisible(exchange, bucket))
+                .filter(bucket -> authorization.isListed(exchange, bucket))
                 .filter(bucket -> region.isEmpty()
                         || region.get()
                                 .equals(Objects.requireNonNullElse(

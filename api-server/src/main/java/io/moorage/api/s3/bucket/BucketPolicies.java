@@ -1,6 +1,7 @@
 package io.moorage.api.s3.bucket;
 
 import io.moorage.api.s3.auth.BucketPolicy;
+import io.moorage.api.s3.auth.IdentityPolicy;
 import io.moorage.api.s3.auth.PolicyOutline;
 import io.moorage.api.s3.auth.PolicyRequest;
 import io.moorage.api.s3.http.S3Exception;
@@ -10,6 +11,7 @@ import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Policies;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.security.Principal;
+import io.moorage.api.security.UserPolicy;
 import io.moorage.api.users.Users.AccessGrant.Access;
 import io.moorage.api.users.Users.ClusterRole;
 import io.moorage.client.MoorageException;
@@ -132,25 +134,36 @@ public final class BucketPolicies implements Policies {
 
     @Override
     public List<String> namedPrefixes(Principal principal, String volume) {
-        return outline(principal, volume).map(PolicyOutline::namedPrefixes).orElse(List.of());
+        return outline(principal, volume).namedPrefixes();
     }
 
     @Override
     public List<String> sampleKeys(Principal principal, String volume, List<String> prefixes) {
-        return outline(principal, volume)
-                .map(outline -> outline.sampleKeys(prefixes))
-                .orElse(List.of());
+        return outline(principal, volume).sampleKeys(prefixes);
     }
 
-    private Optional<PolicyOutline> outline(Principal principal, String volume) {
+    private PolicyOutline outline(Principal principal, String volume) {
+        Stream<BucketPolicy> ofUsers = principal.users().stream()
+                .flatMap(user -> Stream.of(
+                        user.restrictions().policy(), user.restrictions().permissionsBoundary()))
+                .filter(json -> !json.isEmpty())
+                .map(json -> IdentityPolicy.of(json).statements());
+        return new PolicyOutline(
+                BucketPolicy.join(Stream.concat(validPolicy(volume).stream(), ofUsers)), volume, principal);
+    }
+
+    private Optional<BucketPolicy> validPolicy(String volume) {
         try {
-            return registry.find(volume)
-                    .flatMap(Bucket::policy)
-                    .map(policy -> new PolicyOutline(policy, volume, principal));
+            return registry.find(volume).flatMap(Bucket::policy);
         } catch (S3Exception e) {
             // A policy that is not valid treats all keys alike.
             return Optional.empty();
         }
+    }
+
+    @Override
+    public UserPolicy ofUser(String json) {
+        return IdentityPolicy.of(json);
     }
 
     @Override

@@ -1,7 +1,9 @@
 package io.moorage.api.s3.bucket;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.moorage.admin.control.RateLimits;
 import io.moorage.api.config.ApiConfig;
 import io.moorage.api.s3.auth.PolicyRequest;
 import io.moorage.api.security.AccessReview;
@@ -9,6 +11,8 @@ import io.moorage.api.security.Authorizer;
 import io.moorage.api.security.Authorizer.Permission;
 import io.moorage.api.security.Authorizer.Scope;
 import io.moorage.api.security.Principal;
+import io.moorage.api.users.Team;
+import io.moorage.api.users.UserRestrictions;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessGrant.Access;
 import io.moorage.api.users.Users.ClusterRole;
@@ -25,6 +29,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
@@ -120,6 +125,46 @@ class AccessReviewTest {
         assertThat(word(review("v", user, policies).read(directory)))
                 .as("'%s' for %s under %s", directory, user.grants().toList(), List.of(statements))
                 .isEqualTo(outcomes.size() == 2 ? "partly" : outcomes.contains(true) ? "yes" : "no");
+    }
+
+    private static Principal withOwnPolicies(String policy, String boundary) {
+        UnaryOperator<String> json = statement ->
+                ("{'Statement': " + statement.replace("'Principal': {'AWS': 'bob'},", "") + "}").replace('\'', '"');
+        return Principal.ofKey(
+                new User(
+                        "bob",
+                        "id",
+                        false,
+                        ClusterRole.NONE,
+                        List.of(),
+                        List.of(),
+                        Instant.EPOCH,
+                        RateLimits.NONE,
+                        "bob",
+                        Instant.EPOCH,
+                        Map.of(),
+                        Team.NONE,
+                        new UserRestrictions(json.apply(policy), json.apply(boundary), Optional.empty())),
+                "id");
+    }
+
+    @Example
+    void findsTheKeysThatBothOwnPoliciesAllow() {
+        Principal user =
+                withOwnPolicies(statement("Allow", "*Object", "/docs/*", ""), statement("Allow", "*", "/*.txt", ""));
+        assertThat(word(review(user).write(""))).isEqualTo("partly");
+        assertThat(text(review(user).write("docs/a.txt"))).isEqualTo("yes: policy of user bob");
+        assertThat(text(review(user).write("docs/a"))).isEqualTo("no: permissions boundary of user bob");
+    }
+
+    @Example
+    void aWriteCreatesItsVolumeOnlyWithTheActionForThat() {
+        String all = statement("Allow", "*", "*", "");
+        Authorizer writer =
+                new Authorizer(withOwnPolicies(all, statement("Allow", "PutObject", "*", "")), Map::of, policies());
+        writer.checkWritesAnywhere("v2");
+        assertThatThrownBy(() -> writer.checkCreatesByWriting("v2")).hasMessageContaining("s3:CreateBucket");
+        new Authorizer(withOwnPolicies(all, all), Map::of, policies()).checkCreatesByWriting("v2");
     }
 
     private static String pick(SplittableRandom random, String... choices) {

@@ -1,6 +1,7 @@
 package io.moorage.api.security.token;
 
 import io.moorage.admin.control.RateLimits;
+import io.moorage.api.users.UserRestrictions;
 import io.moorage.api.users.Users;
 import io.moorage.api.users.Users.AccessGrant;
 import io.moorage.api.users.Users.AccessKey;
@@ -51,7 +52,8 @@ public final class UsersInMemory implements Users {
     public void onSuspension(Consumer<Suspension> listener) {}
 
     @Override
-    public AccessKey create(String name, ClusterRole role, List<AccessGrant> grants, RateLimits limits) {
+    public AccessKey create(
+            String name, ClusterRole role, List<AccessGrant> grants, RateLimits limits, UserRestrictions restrictions) {
         throw new UnsupportedOperationException();
     }
 
@@ -76,6 +78,7 @@ public final class UsersInMemory implements Users {
             ClusterRole role,
             List<AccessGrant> grants,
             RateLimits limits,
+            UserRestrictions restrictions,
             String accessKeyId,
             String secret) {
         throw new UnsupportedOperationException();

@@ -63,13 +63,19 @@ public final class PoliciesTarget implements FuzzTarget {
                 return checkForm(request);
             }
             boolean isSession = request.head().method().equals("SESSION");
-            policy = isSession ? PolicyParser.forSessions().parse(json) : BucketPolicy.parse(json, "bucket");
+            policy = isSession
+                    ? PolicyParser.withoutPrincipals(BucketPolicy.MAX_BYTES).parse(json)
+                    : BucketPolicy.parse(json, "bucket");
             json = isSession ? SessionPolicy.compact(json) : "";
         } catch (S3Exception e) {
             return false;
         }
         checkDecisions(
-                policy, json.isEmpty() ? policy : PolicyParser.forSessions().parse(json), request.head());
+                policy,
+                json.isEmpty()
+                        ? policy
+                        : PolicyParser.withoutPrincipals(BucketPolicy.MAX_BYTES).parse(json),
+                request.head());
         return true;
     }
 
