@@ -23,14 +23,14 @@ import org.slf4j.LoggerFactory;
  * <p>Each task has a copy of its bytes, and releases it, so a body that is abandoned needs no clean-up. For one calling thread.
  */
 @NullMarked
-final class BackgroundDigest implements RunningChecksum {
+public final class BackgroundDigest implements RunningChecksum {
     private static final Logger LOG = LoggerFactory.getLogger(BackgroundDigest.class);
 
     /** Up to here a body is not worth waking a thread. */
     private static final int INLINE_BYTES = 128 << 10;
 
     /** Most bytes of a task. Shorter updates wake the thread more often. */
-    static final int TASK_BYTES = 256 << 10;
+    public static final int TASK_BYTES = 256 << 10;
 
     private static final int MAX_QUEUED_BYTES = 3 * TASK_BYTES;
 

@@ -103,7 +103,7 @@ final class VerifiedContent implements LongContent, Closeable {
     }
 
     private void drain(InputStream content) throws IOException {
-        byte[] buffer = new byte[(int) Math.clamp(size(), 1, BUFFER_BYTES)];
+        byte[] buffer = new byte[Math.clamp(size(), 1, BUFFER_BYTES)];
         for (int count = content.read(buffer); count >= 0; count = content.read(buffer)) {
             pace.take(count);
         }

@@ -19,7 +19,7 @@ import software.amazon.awssdk.utils.Md5Utils;
 
 /** Sends signed S3 requests to any store, to learn whether it refuses them. */
 @NullMarked
-record RightsProbe(URI endpoint, String keyId, String secret) {
+public record RightsProbe(URI endpoint, String keyId, String secret) {
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
@@ -29,11 +29,11 @@ record RightsProbe(URI endpoint, String keyId, String secret) {
                 || (answer.statusCode() == 200 && answer.body().contains("<Error>"));
     }
 
-    HttpResponse<String> send(String method, String target) throws IOException, InterruptedException {
+    public HttpResponse<String> send(String method, String target) throws IOException, InterruptedException {
         return send(method, target, "", Map.of());
     }
 
-    HttpResponse<String> send(String method, String target, String body, Map<String, String> headers)
+    public HttpResponse<String> send(String method, String target, String body, Map<String, String> headers)
             throws IOException, InterruptedException {
         byte[] bytes = body.getBytes(UTF_8);
         URI uri = URI.create(endpoint + target);

@@ -103,7 +103,7 @@ public final class UploadBody extends BulkInputStream {
             }
             Optional<byte[]> checksum = inHeader.stream()
                     .findFirst()
-                    .map(header -> header.decode(headers.first(header.header()).orElse("")));
+                    .map(header -> ChecksumFields.decode(header, headers.first(header.header()).orElse("")));
             return new ExpectedDigests(
                     headers.first("Content-MD5").map(ExpectedDigests::md5), algorithm, checksum, trailers);
         }
@@ -320,7 +320,7 @@ public final class UploadBody extends BulkInputStream {
     private Optional<byte[]> checksumInTrailer() {
         return expected.algorithm()
                 .flatMap(announced -> chunked.map(stream -> stream.trailers().get(announced.header()))
-                        .map(announced::decode));
+                        .map(text -> ChecksumFields.decode(announced, text)));
     }
 
     private static String base64(byte[] bytes) {

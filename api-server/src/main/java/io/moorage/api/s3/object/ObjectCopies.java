@@ -144,9 +144,9 @@ public final class ObjectCopies {
             xml.text("ETag", stored.quotedEtag());
             checksum.ifPresent(present -> {
                 if (withType) {
-                    present.write(xml);
+                    ChecksumFields.write(xml, present);
                 } else {
-                    present.writeValue(xml);
+                    ChecksumFields.writeValue(xml, present);
                 }
             });
         });
