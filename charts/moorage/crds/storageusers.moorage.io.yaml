@@ -68,15 +68,24 @@ spec:
                 - message: "cannot be changed: make a StorageUser for the other cluster"
                   rule: self == oldSelf
               clusterRole:
-                description: "Permissions for the cluster as a whole. Admin: everything, including all data and users. Operator: nodes, groups, volumes and configuration, but neither data nor users. Viewer: read the state of the cluster. Metrics: read metrics. If omitted, none."
+                description: "Permissions for the cluster as a whole. Admin: everything, including all data and users. Operator: nodes, groups, volumes and configuration, but neither data nor users. Viewer: read the state of the cluster. Metrics: read metrics. If omitted, none. Must be left out with policy or permissionsBoundary, which cannot restrict a role."
                 enum:
                 - Admin
                 - Metrics
                 - Operator
                 - Viewer
                 type: string
+              expirationTime:
+                description: "Time in RFC 3339, such as 2030-12-31T23:00:00Z, from which the user counts as suspended. If omitted, the user does not expire. Must be a time that exists, with at most 9 decimals."
+                maxLength: 40
+                minLength: 1
+                pattern: "^[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}(\\.[0-9]+)?(Z|[+-][0-9]{2}:[0-9]{2})$"
+                type: string
+                x-kubernetes-validations:
+                - message: "must be a time that exists, with at most 9 decimals"
+                  rule: "self.matches(r'^([0-9]{4}-((0[1-9]|1[0-2])-(0[1-9]|1[0-9]|2[0-8])|(0[13-9]|1[0-2])-(29|30)|(0[13578]|1[02])-31)|([0-9]{2}(0[48]|[2468][048]|[13579][26])|([02468][048]|[13579][26])00)-02-29)T((([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]|23:59:60)([.][0-9]{1,9})?|24:00:00([.]0{1,9})?)(Z|[+-]((0[0-9]|1[0-7]):[0-5][0-9]|18:00))$')"
               grants:
-                description: "Permissions of the user. If omitted, the user has none. At most 64 items."
+                description: "Permissions of the user. If omitted, the user has those of its policy, or none. At most 64 items."
                 items:
                   properties:
                     access:
@@ -119,6 +128,20 @@ spec:
                 required:
                 - name
                 type: object
+              permissionsBoundary:
+                description: "A second policy, which must also allow each request of the user. It gives no rights. While it is not valid, it denies everything. Must be a JSON document that begins with {."
+                maxLength: 65536
+                type: string
+                x-kubernetes-validations:
+                - message: "must be a JSON document that begins with {"
+                  rule: "self.startsWith('{')"
+              policy:
+                description: "The user's own policy: a JSON document in the language of bucket policies, without Principal. The user may do only what it allows, whatever grants, bucket policies and ACLs say. If the user has no grants, the policy alone gives the rights. While it is not valid, it denies everything. Must be a JSON document that begins with {."
+                maxLength: 65536
+                type: string
+                x-kubernetes-validations:
+                - message: "must be a JSON document that begins with {"
+                  rule: "self.startsWith('{')"
               rateLimits:
                 description: "Rate limits for all requests of the user together, over REST, S3 and keys. Each API server allows the whole rate. If omitted, there are none."
                 properties:
@@ -199,13 +222,16 @@ spec:
               message: "can only be removed: make a new StorageUser"
               reason: FieldValueForbidden
               rule: '!has(self.importKeyFrom) || has(oldSelf.importKeyFrom) && self.importKeyFrom == oldSelf.importKeyFrom'
+            - fieldPath: .clusterRole
+              message: "must be left out with policy or permissionsBoundary, which cannot restrict a role"
+              rule: '!has(self.clusterRole) || !has(self.policy) && !has(self.permissionsBoundary)'
           status:
             default:
               observedGeneration: -1
             description: "Observed state, written by the operator."
             properties:
               accessKeyId:
-                description: Id of the access key in the Secret.
+                description: "Id of the access key in the Secret, unless restrictedKeys has it."
                 type: string
               conditions:
                 description: "Conditions of the types Ready (the API servers accept the key; absent while a user from Helm or Flux is suspended), Progressing (the operator is changing something) and Degraded (it works, but differs from the spec). Deployment tools wait while Reconciling is true, and fail when Stalled is true."
@@ -271,7 +297,7 @@ spec:
                 format: date-time
                 type: string
               grantTimes:
-                description: Since when the user has had each grant. The cluster role Admin counts as a grant for *. The change feed and the log hide from the user what was deleted or replaced earlier.
+                description: "Since when the user has had each grant. The cluster role Admin, and a policy without grants, count as a grant for *. The change feed and the log hide from the user what was deleted or replaced earlier."
                 items:
                   properties:
                     access:
@@ -281,6 +307,9 @@ spec:
                       - Owner
                       - ReadOnly
                       - ReadWrite
+                      type: string
+                    policyDigest:
+                      description: Checksum of the policy and the permissionsBoundary that have restricted the grant since then. Absent if the user has neither.
                       type: string
                     prefix:
                       description: Prefix of the grant.
@@ -305,6 +334,31 @@ spec:
               observedGeneration:
                 description: metadata.generation of the spec that the operator processed last.
                 type: integer
+              restrictedKeys:
+                description: "The access keys of a user with a policy, a permissionsBoundary or an expirationTime. They are in no other field, so that an API server that would ignore these restrictions refuses the keys."
+                properties:
+                  accessKeyId:
+                    description: Id of the access key in the Secret.
+                    type: string
+                  formerKeys:
+                    description: "Access keys that were replaced and still work, the newest first."
+                    items:
+                      properties:
+                        accessKeyId:
+                          description: Id of the access key.
+                          type: string
+                        expirationTime:
+                          description: When the access key stops working.
+                          format: date-time
+                          type: string
+                      required:
+                      - accessKeyId
+                      - expirationTime
+                      type: object
+                    type: array
+                required:
+                - accessKeyId
+                type: object
               revocationTime:
                 description: When access keys were last revoked. Webhooks that were created with them have stopped.
                 format: date-time

@@ -644,7 +644,7 @@ spec:
                 - site
                 type: object
               restoreFrom:
-                description: "Backup from which the volume is filled when it is created. It serves requests when the restore is complete. Its policy gets each Deny of the saved volume. If the cluster has other data of this name, nothing is restored, and the Volume is not Ready."
+                description: "Backup from which the volume is filled when it is created. It serves requests when the restore is complete. Its policy gets each Deny of the saved volume, and it gets the versioning and Object Lock that the saved versions need. If the cluster has other data of this name, nothing is restored, and the Volume is not Ready."
                 properties:
                   at:
                     description: "Time of the wanted state in RFC 3339, such as 2026-12-24T18:00:00Z. The latest backup that is not newer is restored. If omitted, the latest. Must be a time that exists, with at most 9 decimals."

@@ -58,7 +58,7 @@ public final class ImportJob implements Job {
     private @Nullable SettingsReader settings;
     private Instant passBegan = Instant.EPOCH;
     private volatile @Nullable PassTally tally;
-    private volatile String bucket = "";
+    private volatile String bucket;
     private volatile ImportResult result;
 
     
@@ -67,7 +67,8 @@ public final class ImportJob implements Job {
         this.cluster = cluster;
         this.spec = spec;
         this.work = spec.get().getImporting();
-        this.series = new PassSeries(work.getStep());
+        this.bucket = work.getBucketsCount() == 0 ? "" : work.getBuckets(0).getName();
+this.series = new PassSeries(work.getStep());
         this.result = ImportResult.getDefaultInstance();
     }
 
@@ -197,7 +198,7 @@ Attempt open = open();
                         switch (work.getStep()) {
                             case IMPORT_STEP_READ -> "reading the settings of " + endpoint;
                             case IMPORT_STEP_PLAN -> "listing bucket " + bucket + " of " + endpoint;
-                            default -> running == null
+                            default -> running == null && known.getSettled()
                                     ? "following the changes of " + endpoint
                                     : "pass " + (known.getPasses() + 1) + " over bucket " + bucket + " of " + endpoint;
                         });

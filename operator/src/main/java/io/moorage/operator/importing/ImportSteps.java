@@ -141,7 +141,7 @@ final class ImportSteps {
             surveyedAt = now;
         }
         if (survey == null) {
-            throw pending(job, 1);
+            throw pending(job, 1, now);
         }
         return survey;
     }
@@ -159,12 +159,16 @@ final class ImportSteps {
         });
     }
 
-    private static Pending pending(JobStatus job, int failuresShown) {
+    private static Pending pending(JobStatus job, int failuresShown, Instant now) {
         if (job.getFailures() >= failuresShown) {
             return new Pending(Reason.COPY_FAILED, job.getError());
         }
-        if (job.getState() == JobState.JOB_STATE_QUEUED || job.getState() == JobState.JOB_STATE_WAITING) {
-            return new Pending(Reason.COPYING, job.getWaitsFor().isEmpty() ? "the import is queued" : "it waits, because " + job.getWaitsFor());
+        if (job.getState() == JobState.JOB_STATE_WAITING) {
+            return new Pending(Reason.COPYING, "it waits, because " + job.getWaitsFor());
+        }
+        // Each job is queued for a moment before its first step.
+        if (job.getState() == JobState.JOB_STATE_QUEUED && job.getStartedMs() < now.toEpochMilli() - 1000) {
+            return new Pending(Reason.COPYING, "the import is queued; `moorage jobs` lists the jobs before it");
         }
         return new Pending(Reason.COPYING, job.getWhat() + (job.getDoneBytes() == 0 ? "" : ": " + JobText.progress(job)));
     }
@@ -198,7 +202,7 @@ final class ImportSteps {
         List<PlannedBucket> unlisted = plan.buckets().stream().filter(bucket -> onlyPlans || bucket.resource() == null).toList();
         if (onlyPlans || !unlisted.isEmpty() || !plan.blocking().isEmpty()) {
             listedPlan = plan;
-            ImportPass pass = unlisted.isEmpty() ? ImportPass.getDefaultInstance() : list(task, cluster, source, unlisted);
+            ImportPass pass = unlisted.isEmpty() ? ImportPass.getDefaultInstance() : list(task, cluster, source, unlisted, now);
             listedPlan = null;
             services.movers.cancel(task, jobId(task, false));
             ImportReport.setObstacles(status, plan, withSpace(pass, task, cluster, unlisted));
@@ -233,12 +237,12 @@ final class ImportSteps {
         }
     }
 
-    private ImportPass list(Import task, StorageCluster cluster, SourceSurvey source, List<PlannedBucket> buckets) throws IOException, Pending {
+    private ImportPass list(Import task, StorageCluster cluster, SourceSurvey source, List<PlannedBucket> buckets, Instant now) throws IOException, Pending {
         ImportWork.Builder work = ImportWork.newBuilder().setStep(ImportStep.IMPORT_STEP_PLAN).setMinio(source.getMinio());
         buckets.forEach(bucket -> work.addBuckets(describe(bucket)));
         JobStatus job = want(task, cluster, work, 0);
         if (job.getState() != JobState.JOB_STATE_DONE) {
-            throw pending(job, FAILURES_SHOWN);
+            throw pending(job, FAILURES_SHOWN, now);
         }
         return job.getImporting().getPass();
     }
@@ -284,7 +288,7 @@ final class ImportSteps {
             ImportReport.setContents(status, ready.plan, result.getPass());
         }
         if (!result.getSettled() || job.getFailures() >= FAILURES_SHOWN) {
-            throw pending(job, FAILURES_SHOWN);
+            throw pending(job, FAILURES_SHOWN, now);
         }
         if (!status.obstacles().isEmpty()) {
             return new Explanation(Reason.BLOCKED, ImportReport.describeObstacles(status));
