@@ -252,10 +252,12 @@ final class EntryWriter {
     private Void put(Write write, Pace pace) throws IOException {
         AtomicLong leftBytes = new AtomicLong(write.node.size());
         try {
-            listener.uploaded(write, longFiles.write(options(write), LongFileWriter.saved(repository, write.node), pace, bytes -> {
-                leftBytes.addAndGet(-bytes);
-                doneBytes.addAndGet(bytes);
-            }));
+            listener.uploaded(
+                    write,
+                    longFiles.write(options(write), LongFileWriter.saved(repository, write.node), pace, bytes -> {
+                        leftBytes.addAndGet(-bytes);
+                        doneBytes.addAndGet(bytes);
+                    }));
             listener.written(write);
         } catch (RepositoryException e) {
             listener.damaged(write);

@@ -1,12 +1,10 @@
 package io.moorage.backup;
 
-import io.moorage.client.CallOptions;
-import java.io.OutputStream;
-
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import com.google.common.io.ByteStreams;
 import io.moorage.backup.repository.Repository;
+import io.moorage.client.CallOptions;
 import io.moorage.client.EntryReader;
 import io.moorage.client.MoorageException;
 import io.moorage.client.PutOptions;
@@ -27,6 +25,7 @@ import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.Volume;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -133,8 +132,8 @@ public final class LongFileWriter {
             }
         }
         try (InputStream content = source.open(0, out -> {})) {
- return put(store, file, content, source.size(), pace, onDone);
- }
+            return put(store, file, content, source.size(), pace, onDone);
+        }
     }
 
     private Entry put(
@@ -270,15 +269,21 @@ public final class LongFileWriter {
 
         private void putParts() throws IOException {
             try (InputStream content = source.open(offset, this::transferParts)) {
- while (offset < source.size()) {
-                long length = Math.min(lengths.next(source.size(), pace.longestWrite()), source.size() - offset);
-                add(put(store.hidden(), nextOptions(length), ByteStreams.limit(content, length), length, pace, onDone));
-                reservedBytes.addAndGet(-length);
+                while (offset < source.size()) {
+                    long length = Math.min(lengths.next(source.size(), pace.longestWrite()), source.size() - offset);
+                    add(put(
+                            store.hidden(),
+                            nextOptions(length),
+                            ByteStreams.limit(content, length),
+                            length,
+                            pace,
+                            onDone));
+                    reservedBytes.addAndGet(-length);
+                }
+                if (content.read() >= 0) {
+                    throw new RepositoryException("the blobs of '" + file.key() + "' do not have its size");
+                }
             }
-            if (content.read() >= 0) {
-                throw new RepositoryException("the blobs of '" + file.key() + "' do not have its size");
-            }
-        }
         }
 
         private void transferParts(OutputStream out) throws IOException {

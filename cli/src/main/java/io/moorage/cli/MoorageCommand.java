@@ -1,6 +1,5 @@
 package io.moorage.cli;
 
-import io.moorage.cli.commands.ImportCommand;
 import io.moorage.cli.commands.BackupCommands;
 import io.moorage.cli.commands.BrowseCommands;
 import io.moorage.cli.commands.BusiestCommand;
@@ -12,6 +11,7 @@ import io.moorage.cli.commands.DiffCommand;
 import io.moorage.cli.commands.DownCommand;
 import io.moorage.cli.commands.FsckCommand;
 import io.moorage.cli.commands.GetCommand;
+import io.moorage.cli.commands.ImportCommand;
 import io.moorage.cli.commands.JobsCommand;
 import io.moorage.cli.commands.KvCommands;
 import io.moorage.cli.commands.LogsCommand;
@@ -108,7 +108,7 @@ public final class MoorageCommand extends CliCommand {
             SnapshotCommands.class,
             BackupCommands.class,
             RestoreCommand.class,
-ImportCommand.class,
+            ImportCommand.class,
             UserCommands.class,
             UserCommands.Whoami.class,
             UserCommands.Can.class,

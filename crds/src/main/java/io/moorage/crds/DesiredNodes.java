@@ -26,7 +26,8 @@ public final class DesiredNodes {
     /** Returns the replicas of a new bucket: 3, or 1 on fewer than 3 nodes. If no group has that many, as many as the largest groups have. */
     public static int defaultReplicas(StorageCluster cluster) {
         int usual = of(cluster) >= 3 ? 3 : 1;
-        List<Integer> offered = cluster.getSpec().groups().stream().map(pool -> pool.replicas()).toList();
+        List<Integer> offered =
+                cluster.getSpec().groups().stream().map(pool -> pool.replicas()).toList();
         return offered.isEmpty() || offered.contains(usual) ? usual : Collections.max(offered);
     }
 

@@ -56,9 +56,9 @@ public class Import extends MoorageResource<Import.ImportSpec, Import.ImportStat
     private static final long serialVersionUID = 1L;
 
     /** The form of the URL of a source. */
- public static final String ENDPOINT = "^https?://[^/?#@ ]+(/[^?# ]*)?$";
+    public static final String ENDPOINT = "^https?://[^/?#@ ]+(/[^?# ]*)?$";
 
-/** The kinds with which the id of an {@link ImportObstacle} begins. */
+    /** The kinds with which the id of an {@link ImportObstacle} begins. */
     public static final String OBSTACLE_ID = "^(bucket|volume|setting|object|unreadable|user|rights|space):.+$";
 
     /** Desired state of an Import. */
@@ -152,15 +152,21 @@ public class Import extends MoorageResource<Import.ImportSpec, Import.ImportStat
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
     public record ImportContents(
             @JsonPropertyDescription("Number of buckets.") long buckets,
-            @JsonPropertyDescription("Number of current objects.") long objects,
+
+            @JsonPropertyDescription("Number of current objects.")
+            long objects,
 
             @JsonPropertyDescription("Number of all versions and delete markers.")
             long versions,
 
-            @JsonPropertyDescription("Sum of the sizes of all versions.") long bytes,
-            @JsonPropertyDescription("Number of access keys.") long users,
+            @JsonPropertyDescription("Sum of the sizes of all versions.")
+            long bytes,
 
-            @JsonPropertyDescription("Number of versions that the lifecycle rules expire as soon as the import is finished.")
+            @JsonPropertyDescription("Number of access keys.")
+            long users,
+
+            @JsonPropertyDescription(
+                    "Number of versions that the lifecycle rules expire as soon as the import is finished.")
             long expiringVersions,
 
             @JsonPropertyDescription("Sum of the sizes of these versions.")
@@ -170,8 +176,7 @@ public class Import extends MoorageResource<Import.ImportSpec, Import.ImportStat
     @RecordBuilder
     @JsonInclude(JsonInclude.Include.NON_EMPTY)
     public record ImportStatus(
-            @JsonPropertyDescription("metadata.generation of the spec that the operator processed last.")
-            @Nullable
+            @JsonPropertyDescription("metadata.generation of the spec that the operator processed last.") @Nullable
             Long observedGeneration,
 
             @JsonPropertyDescription(
@@ -199,7 +204,8 @@ public class Import extends MoorageResource<Import.ImportSpec, Import.ImportStat
             @JsonPropertyDescription("Up to 100 sentences about what behaves differently after the import.")
             List<String> notes,
 
-            @JsonPropertyDescription("When the last pass found the volumes equal to the buckets. No object changes afterwards.")
+            @JsonPropertyDescription(
+                    "When the last pass found the volumes equal to the buckets. No object changes afterwards.")
             @Nullable
             String verificationTime,
 

@@ -110,7 +110,9 @@ public final class Moorage {
                 Snapshot.class,
                 Backup.class,
                 ScheduledBackup.class,
-                Restore.class, Import.class, StorageUser.class);
+                Restore.class,
+                Import.class,
+                StorageUser.class);
     }
 
     /** Builds a client whose lists and watches survive unknown fields, unreadable {@link MoorageResource}s, and all of Unicode. */

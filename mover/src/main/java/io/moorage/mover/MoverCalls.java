@@ -211,7 +211,8 @@ final class MoverCalls extends MoverServiceGrpc.MoverServiceImplBase implements 
                 .setBytesPerSecond(budget.bytesPerSecond())
                 .addAllJobs(runner.list().stream()
                         .filter(isShown)
-                        .map(job -> job.hasRestore() || job.hasImporting() ? job.toBuilder().clearResult().build()
+                        .map(job -> job.hasRestore() || job.hasImporting()
+                                ? job.toBuilder().clearResult().build()
                                 : job)
                         .toList());
     }

@@ -1,10 +1,10 @@
 package io.moorage.mover;
 
-import io.moorage.mover.importing.ImportJob;
 import io.moorage.mover.assignment.AssignedCluster;
 import io.moorage.mover.backup.BackupJob;
 import io.moorage.mover.backup.MaintenanceJob;
 import io.moorage.mover.backup.RestoreJob;
+import io.moorage.mover.importing.ImportJob;
 import io.moorage.mover.jobs.Job;
 import io.moorage.mover.jobs.JobRunner;
 import io.moorage.mover.replication.ReplicationJob;
@@ -53,8 +53,10 @@ final class WantedJobs {
     /** Backups, restores and maintenance take a changed spec at their next attempt, so that new credentials do not interrupt them. */
     private static boolean mustRestart(JobSpec former, JobSpec next) {
         return !former.getOwner().equals(next.getOwner())
-                || !former.getImporting().getRevision().equals(next.getImporting().getRevision())
-|| ((next.hasReplication() || next.hasErasure()) && !former.equals(next));
+                || !former.getImporting()
+                        .getRevision()
+                        .equals(next.getImporting().getRevision())
+                || ((next.hasReplication() || next.hasErasure()) && !former.equals(next));
     }
 
     private List<Job> create(JobSpec spec, Supplier<JobSpec> latest) {
@@ -63,7 +65,7 @@ final class WantedJobs {
             case RESTORE -> List.of(new RestoreJob(cluster, latest));
             case MAINTENANCE -> List.of(new MaintenanceJob(cluster, latest));
             case IMPORTING -> List.of(new ImportJob(cluster, latest));
-case ERASURE -> List.of(new ColdPurgeJob(cluster, spec));
+            case ERASURE -> List.of(new ColdPurgeJob(cluster, spec));
             case REPLICATION -> new ReplicationJob(cluster, spec).withCompanions();
             case WORK_NOT_SET ->
                 throw new IllegalArgumentException("this mover does not know the work of job " + spec.getId()

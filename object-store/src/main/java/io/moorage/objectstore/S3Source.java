@@ -18,7 +18,6 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -64,7 +63,8 @@ public final class S3Source implements Closeable {
      * @param headers by their names in any case. Each character of a value stands for one byte
      * @param errorCode such as NoSuchKey; "" if the response has no error document
      */
-    public record SourceReply(int status, Map<String, String> headers, InputStream body, String errorCode, String errorMessage)
+    public record SourceReply(
+            int status, Map<String, String> headers, InputStream body, String errorCode, String errorMessage)
             implements Closeable {
         public boolean isSuccess() {
             return status < 300;
@@ -76,7 +76,9 @@ public final class S3Source implements Closeable {
 
         /** Returns a phrase for people, such as "403 AccessDenied: Access Denied.". */
         public String describe() {
-            return Reasons.foreign(status + (errorCode.isEmpty() ? "" : " " + errorCode) + (errorMessage.isEmpty() ? "" : ": " + errorMessage));
+            return Reasons.foreign(status
+                    + (errorCode.isEmpty() ? "" : " " + errorCode)
+                    + (errorMessage.isEmpty() ? "" : ": " + errorMessage));
         }
 
         @Override
@@ -95,8 +97,10 @@ public final class S3Source implements Closeable {
     /** @throws RepositoryException if the location lacks a key, or its CA certificates cannot be read */
     public S3Source(TargetLocation location) throws RepositoryException {
         endpoint = location.endpoint().orElseThrow().replaceFirst("/+$", "");
-        if (location.find(Credential.ACCESS_KEY_ID).isEmpty() || location.find(Credential.SECRET_ACCESS_KEY).isEmpty()) {
-            throw new RepositoryException("the Secret of credentialsSecretRef needs the entries accessKeyId and secretAccessKey; add them");
+        if (location.find(Credential.ACCESS_KEY_ID).isEmpty()
+                || location.find(Credential.SECRET_ACCESS_KEY).isEmpty()) {
+            throw new RepositoryException(
+                    "the Secret of credentialsSecretRef needs the entries accessKeyId and secretAccessKey; add them");
         }
         credentials = BucketTarget.credentials(location).resolveCredentials();
         try {
@@ -107,10 +111,10 @@ public final class S3Source implements Closeable {
     }
 
     public String accessKeyId() {
- return credentials.accessKeyId();
-}
+        return credentials.accessKeyId();
+    }
 
-/** Returns a response without a body, which needs no closing. */
+    /** Returns a response without a body, which needs no closing. */
     public SourceReply head(SourceRequest request) throws IOException {
         return send(SdkHttpMethod.HEAD, request, 0);
     }
@@ -153,10 +157,13 @@ public final class S3Source implements Closeable {
         return regions.getOrDefault(bucket, regions.getOrDefault("", "us-east-1"));
     }
 
-    private SourceReply sendOnce(SdkHttpMethod method, SourceRequest request, String region, int maxBytes) throws IOException {
+    private SourceReply sendOnce(SdkHttpMethod method, SourceRequest request, String region, int maxBytes)
+            throws IOException {
         OpenReply reply = http.prepare(sign(method, request, region)).open();
         Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-        reply.headers().forEach(header -> headers.merge(header.getKey(), header.getValue(), (first, next) -> first + "," + next));
+        reply.headers()
+                .forEach(header ->
+                        headers.merge(header.getKey(), header.getValue(), (first, next) -> first + "," + next));
         if (reply.status() < 300 && maxBytes < 0) {
             return new SourceReply(reply.status(), headers, reply.body(), "", "");
         }
@@ -173,7 +180,12 @@ public final class S3Source implements Closeable {
             if (named.matches("[\\w-]{1,64}")) {
                 regions.put(request.bucket, named);
             }
-            return new SourceReply(reply.status(), headers, InputStream.nullInputStream(), element(error, "Code"), element(error, "Message"));
+            return new SourceReply(
+                    reply.status(),
+                    headers,
+                    InputStream.nullInputStream(),
+                    element(error, "Code"),
+                    element(error, "Message"));
         }
     }
 
@@ -186,10 +198,12 @@ public final class S3Source implements Closeable {
     private BoundedRequest sign(SdkHttpMethod method, SourceRequest request, String region) throws IOException {
         // Amazon serves each bucket only at the endpoint of its region.
         String base = AMAZON.matcher(endpoint).matches() ? "https://s3." + region + ".amazonaws.com" : endpoint;
-        String path = "/" + PercentCoding.encode(request.bucket) + (request.key.isEmpty() ? "" : "/" + PercentCoding.encodePath(request.key));
-        String query = new TreeMap<>(request.query).entrySet().stream()
-                .map(parameter -> parameter.getKey() + "=" + PercentCoding.encode(parameter.getValue()))
-                .collect(Collectors.joining("&"));
+        String path = "/" + PercentCoding.encode(request.bucket)
+                + (request.key.isEmpty() ? "" : "/" + PercentCoding.encodePath(request.key));
+        String query = new TreeMap<>(request.query)
+                .entrySet().stream()
+                        .map(parameter -> parameter.getKey() + "=" + PercentCoding.encode(parameter.getValue()))
+                        .collect(Collectors.joining("&"));
         URI uri;
         try {
             uri = URI.create(base + path + (query.isEmpty() ? "" : "?" + query));
@@ -197,7 +211,8 @@ public final class S3Source implements Closeable {
             throw new IOException("the endpoint is no valid URL", e);
         }
         if (uri.getHost() == null) {
-            throw new IOException("the endpoint has no valid host name; use only letters, digits, hyphens and dots in it");
+            throw new IOException(
+                    "the endpoint has no valid host name; use only letters, digits, hyphens and dots in it");
         }
         SdkHttpRequest.Builder plain = SdkHttpRequest.builder()
                 .method(method)

@@ -1,6 +1,5 @@
 package io.moorage.operator;
 
-import io.moorage.operator.importing.ImportReconciler;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.extended.leaderelection.LeaderCallbacks;
@@ -40,6 +39,7 @@ import io.moorage.operator.common.RecreatedResources;
 import io.moorage.operator.common.RetriedErrors;
 import io.moorage.operator.common.RoundGate;
 import io.moorage.operator.identity.StoreCredentials;
+import io.moorage.operator.importing.ImportReconciler;
 import io.moorage.operator.mover.MoverAccess;
 import io.moorage.operator.mover.Movers;
 import io.moorage.operator.replication.VolumeSites;
@@ -185,7 +185,7 @@ public final class MoorageOperator implements AutoCloseable {
                         kubernetes, clients, movers, new CopySources(kubernetes, catalogs), events, clock),
                 config);
         register(new ImportReconciler(kubernetes, clients, movers, new StoredVolumes(catalogs), events, clock), config);
-register(new ScheduledBackupReconciler(kubernetes, movers, registry, events, clock), config);
+        register(new ScheduledBackupReconciler(kubernetes, movers, registry, events, clock), config);
         if (config.bucketClaims()) {
             registerClaims(kubernetes, config);
         }

@@ -1,7 +1,5 @@
 package io.moorage.admin.checksum;
 
-import java.util.Arrays;
-import java.util.Base64;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.zip.CRC32;
@@ -70,8 +68,6 @@ public enum ChecksumAlgorithm {
         };
     }
 
-    
-
     /** Finds the algorithm of a header or trailer. */
     public static Optional<ChecksumAlgorithm> ofHeader(String name) {
         for (ChecksumAlgorithm algorithm : values()) {
@@ -81,6 +77,4 @@ public enum ChecksumAlgorithm {
         }
         return Optional.empty();
     }
-
-    
 }

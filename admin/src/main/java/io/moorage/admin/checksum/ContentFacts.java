@@ -1,10 +1,10 @@
 package io.moorage.admin.checksum;
 
-import java.util.HexFormat;
-import io.moorage.protocol.v1.Entry;
-import io.moorage.protocol.EntryEncryption;
 import io.moorage.admin.lifecycle.ObjectRecords;
+import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.PartSizes;
+import io.moorage.protocol.v1.Entry;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
@@ -40,8 +40,6 @@ public record ContentFacts(
         this(size, Optional.empty(), checksum, List.of(), List.of());
     }
 
-    
-
     /** Returns empty if an entry has none, or if another API has changed its content since. */
     public static Optional<ContentFacts> of(Entry entry) {
         return ObjectRecords.attribute(entry, ATTRIBUTE)
@@ -51,10 +49,13 @@ public record ContentFacts(
 
     /** Returns the ETag that was stored with an entry, without quotes; empty if its writer knew no MD5. */
     public static Optional<String> storedEtag(Entry entry) {
-        return of(entry).flatMap(ContentFacts::etag).or(() -> entry.getDigestsList().stream()
-                .filter(digest -> digest.getAlgorithm().equals(ObjectRecords.MD5))
-                .findFirst()
-                .map(digest -> HexFormat.of().formatHex(digest.getValue().toByteArray())));
+        return of(entry)
+                .flatMap(ContentFacts::etag)
+                .or(() -> entry.getDigestsList().stream()
+                        .filter(digest -> digest.getAlgorithm().equals(ObjectRecords.MD5))
+                        .findFirst()
+                        .map(digest ->
+                                HexFormat.of().formatHex(digest.getValue().toByteArray())));
     }
 
     /** Whether an entry needs the attribute at all. */

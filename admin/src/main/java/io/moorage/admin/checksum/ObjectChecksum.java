@@ -1,6 +1,5 @@
 package io.moorage.admin.checksum;
 
-
 /**
  * The x-amz-checksum-* of an object or a part.
  *
@@ -15,6 +14,4 @@ public record ObjectChecksum(ChecksumAlgorithm algorithm, Type type, String valu
         /** All bytes of the object. */
         FULL_OBJECT
     }
-
-    
 }

@@ -15,7 +15,7 @@ public final class JobKindLabels {
             "healing",
             "release",
             "backup",
-"import",
+            "import",
             "migration",
             "rewrite",
             "compaction",

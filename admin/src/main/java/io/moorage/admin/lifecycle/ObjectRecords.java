@@ -1,9 +1,8 @@
 package io.moorage.admin.lifecycle;
 
-import java.util.stream.Collectors;
-import io.moorage.protocol.PercentCoding;
 import com.google.common.collect.ImmutableMap;
 import io.moorage.protocol.ColdPlaces;
+import io.moorage.protocol.PercentCoding;
 import io.moorage.protocol.http.QueryParameter;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryKind;
@@ -11,6 +10,7 @@ import io.moorage.protocol.v1.MetadataItem;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /** Reads the tags, the storage class and the kind of an S3 object from its entry. */

@@ -1,12 +1,12 @@
 package io.moorage.api.history;
 
-import io.moorage.protocol.SnapshotNames;
 import com.google.protobuf.ByteString;
 import io.moorage.api.security.Authorizer;
 import io.moorage.client.CallOptions;
 import io.moorage.client.VersionedStore.VersionListing;
 import io.moorage.client.volume.VolumeHistory.NamedSnapshot;
 import io.moorage.client.volume.VolumeStore;
+import io.moorage.protocol.SnapshotNames;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ListResponse;
 import java.util.List;

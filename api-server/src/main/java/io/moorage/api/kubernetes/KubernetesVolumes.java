@@ -19,7 +19,6 @@ import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.PromisedSpace;
 import io.moorage.crds.Remedies;
 import io.moorage.crds.SiteTypes.SiteType;
-import io.moorage.crds.StorageCluster;
 import io.moorage.crds.StorageClusterStatus;
 import io.moorage.crds.StorageClusterStatus.GroupStatus;
 import io.moorage.crds.StorageNodes;

@@ -1,10 +1,10 @@
 package io.moorage.api.kubernetes;
 
-import io.moorage.crds.Import;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.crds.Backup;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.Import;
 import io.moorage.crds.MoorageResource;
 import io.moorage.crds.Restore;
 import io.moorage.crds.ScheduledBackup;
@@ -41,7 +41,7 @@ final class ListedSymptoms {
                         Restore.class,
                         restore -> mayBeOwnVolume(restore.getSpec().volumeRef())),
                 listing(Import.class, task -> mayBeOwnCluster(task.getSpec().clusterRef())),
-listing(
+                listing(
                         Snapshot.class,
                         snapshot -> mayBeOwnVolume(snapshot.getSpec().volumeRef())
                                 && mayBeOwnCluster(snapshot.getSpec().clusterRef())),

@@ -1,11 +1,11 @@
 package io.moorage.api.kubernetes;
 
-import io.moorage.crds.Import;
 import io.fabric8.kubernetes.api.model.Condition;
 import io.moorage.admin.findings.FindingKind;
 import io.moorage.admin.findings.Symptom;
 import io.moorage.crds.Backup;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.Import;
 import io.moorage.crds.Moorage;
 import io.moorage.crds.MoorageResource;
 import io.moorage.crds.Restore;
@@ -108,8 +108,8 @@ public final class ResourceSymptoms {
         } else if (status instanceof Restore.RestoreStatus restore) {
             readTask(restore.conditions(), restore.completionTime());
         } else if (status instanceof Import.ImportStatus task) {
- readTask(task.conditions(), task.completionTime());
-} else if (status instanceof Snapshot.SnapshotStatus snapshot) {
+            readTask(task.conditions(), task.completionTime());
+        } else if (status instanceof Snapshot.SnapshotStatus snapshot) {
             readConditions(snapshot.conditions());
         } else if (status instanceof StorageUser.StorageUserStatus user) {
             readConditions(user.conditions());

@@ -66,10 +66,11 @@ final class OwnPolicies {
     /** Whether ListBuckets may show a bucket. As with MinIO, a user who may not list all buckets gets those that it can open. */
     boolean showBucket(String volume) {
         Scope bucket = Scope.bucket(volume, "");
+        Scope top = new Scope(volume, "", true, true, null, Map.of("s3:prefix", "", "s3:delimiter", "/"));
         return (allow(LIST_BUCKETS, Scope.bucket("", ""))
                         && all.stream()
                                 .noneMatch(each -> each.policy().denies(user, conditions.get(), LIST_BUCKETS, bucket)))
-                || allow(Permission.LIST.action(), ListingRights.ofDirectoryInS3(volume, ""))
+                || allow(Permission.LIST.action(), top)
                 || allow("s3:GetBucketLocation", bucket);
     }
 }

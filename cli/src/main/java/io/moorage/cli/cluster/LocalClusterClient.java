@@ -1,6 +1,5 @@
 package io.moorage.cli.cluster;
 
-import java.util.function.Predicate;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.moorage.cli.process.ManagedProcess;
@@ -33,6 +32,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Asks a local cluster for its state, and waits until it is ready. Kubernetes tells what is planned and what the
@@ -220,13 +220,16 @@ public final class LocalClusterClient {
     }
 
     /** Like the other {@code awaitOutcome}, but it ignores the conditions of a resource until that passes a test. */
-    public JsonNode awaitOutcome(JsonNode resource, List<Reason> failures, Predicate<JsonNode> isCurrent, Consumer<JsonNode> meanwhile)
+    public JsonNode awaitOutcome(
+            JsonNode resource, List<Reason> failures, Predicate<JsonNode> isCurrent, Consumer<JsonNode> meanwhile)
             throws IOException {
         for (long polls = 1; ; polls++) {
             JsonNode present = get(path(resource));
-            if (isCurrent.test(present) && (isTrue(present, "Ready") || present.at("/status/conditions").findValuesAsText("reason").stream()
-                            .map(Reason::of)
-                            .anyMatch(failures::contains))) {
+            if (isCurrent.test(present)
+                    && (isTrue(present, "Ready")
+                            || present.at("/status/conditions").findValuesAsText("reason").stream()
+                                    .map(Reason::of)
+                                    .anyMatch(failures::contains))) {
                 return present;
             }
             meanwhile.accept(present);

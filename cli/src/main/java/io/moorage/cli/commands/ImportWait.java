@@ -21,7 +21,8 @@ import org.jspecify.annotations.NullMarked;
 /** Waits until an Import has reached its stage, and prints its plan, its progress and its report. */
 @NullMarked
 final class ImportWait {
-    static final List<Reason> FAILURES = List.of(Reason.BLOCKED, Reason.SOURCE_CHANGING, Reason.COPY_FAILED, Reason.INCOMPLETE, Reason.REFUSED);
+    static final List<Reason> FAILURES =
+            List.of(Reason.BLOCKED, Reason.SOURCE_CHANGING, Reason.COPY_FAILED, Reason.INCOMPLETE, Reason.REFUSED);
 
     private final Session session;
     private final LocalClusterClient cluster;
@@ -67,24 +68,28 @@ final class ImportWait {
         if (reason == Reason.PLANNED) {
             session.info("nothing was copied; start with `" + again + "`");
         } else if (reason == Reason.CAUGHT_UP) {
-            session.info("the import is not finished: the volumes are read-only and follow the source, and the users do not exist yet");
+            session.info(
+                    "the import is not finished: the volumes are read-only and follow the source, and the users do not exist yet");
             session.info("stop the applications that write to the source, and run `" + again + " --finish`");
         }
         return ExitCode.DONE;
     }
 
     private static boolean isCurrent(JsonNode present) {
- return present.at("/status/observedGeneration").asLong() == present.at("/metadata/generation").asLong();
-}
+        return present.at("/status/observedGeneration").asLong()
+                == present.at("/metadata/generation").asLong();
+    }
 
-private void show(JsonNode present, ProgressLine line) {
+    private void show(JsonNode present, ProgressLine line) {
         JsonNode status = present.path("status");
         if (isCurrent(present)) {
             announce(status);
             String message = LocalClusterClient.message(present, Moorage.READY);
             int figures = message.lastIndexOf(": ");
             boolean hasFigures = figures > 0 && Character.isDigit(message.charAt(figures + 2));
-            line.show(hasFigures ? message.substring(0, figures) : message, hasFigures ? message.substring(figures + 2) : "");
+            line.show(
+                    hasFigures ? message.substring(0, figures) : message,
+                    hasFigures ? message.substring(figures + 2) : "");
         }
     }
 
@@ -92,21 +97,32 @@ private void show(JsonNode present, ProgressLine line) {
     private void announce(JsonNode status) {
         JsonNode contents = status.path("contents");
         if (!contents.isMissingNode() && said.add("contents")) {
-            session.info("the source has " + Plurals.count(contents.path("buckets").asLong(), "bucket") + ", "
-                    + Plurals.count(contents.path("objects").asLong(), "object") + ", " + ByteSize.format(contents.path("bytes").asLong()) + " and "
-                    + Plurals.count(contents.path("users").asLong(), "user"));
+            session.info(
+                    "the source has " + Plurals.count(contents.path("buckets").asLong(), "bucket") + ", "
+                            + Plurals.count(contents.path("objects").asLong(), "object") + ", "
+                            + ByteSize.format(contents.path("bytes").asLong()) + " and "
+                            + Plurals.count(contents.path("users").asLong(), "user"));
         }
         long expiring = contents.path("expiringVersions").asLong();
         if (expiring > 0 && said.add("expiring " + expiring)) {
-            session.warn("once the import is finished, the lifecycle rules of the buckets expire " + Plurals.count(expiring, "version") + " with "
+            session.warn("once the import is finished, the lifecycle rules of the buckets expire "
+                    + Plurals.count(expiring, "version") + " with "
                     + ByteSize.format(contents.path("expiringBytes").asLong()));
         }
-        status.path("notes").valueStream().map(JsonNode::asText).filter(said::add).forEach(note -> session.info("note: " + note));
+        status.path("notes")
+                .valueStream()
+                .map(JsonNode::asText)
+                .filter(said::add)
+                .forEach(note -> session.info("note: " + note));
     }
 
     private void print(String kind, JsonNode obstacles, JsonNode count) {
         if (!session.json()) {
-            obstacles.forEach(obstacle -> session.print("%-8s  %s: %s".formatted(kind, obstacle.path("id").asText(), obstacle.path("reason").asText())));
+            obstacles.forEach(obstacle -> session.print("%-8s  %s: %s"
+                    .formatted(
+                            kind,
+                            obstacle.path("id").asText(),
+                            obstacle.path("reason").asText())));
             if (count.asLong() > obstacles.size()) {
                 session.print("%-8s  and %d more".formatted(kind, count.asLong() - obstacles.size()));
             }
@@ -117,9 +133,11 @@ private void show(JsonNode present, ProgressLine line) {
         JsonNode status = outcome.path("status");
         boolean wasFinishing = outcome.at("/spec/stage").asText().equals("Finish");
         long obstacles = status.path("obstacleCount").asLong();
-        List<String> lines = new ArrayList<>(List.of(reason == Reason.BLOCKED && obstacles > 0
-                ? "the import waits for " + Plurals.count(obstacles, "obstacle") + "; remove each at the source, or add --skip ID, --rename OLD=NEW or --allow-mass-deletion"
-                : message));
+        List<String> lines = new ArrayList<>(List.of(
+                reason == Reason.BLOCKED && obstacles > 0
+                        ? "the import waits for " + Plurals.count(obstacles, "obstacle")
+                                + "; remove each at the source, or add --skip ID, --rename OLD=NEW or --allow-mass-deletion"
+                        : message));
         if (!status.has("completionTime")) {
             lines.add("the import is not finished; continue it with `" + again + (wasFinishing ? " --finish`" : "`"));
         }
@@ -138,19 +156,23 @@ private void show(JsonNode present, ProgressLine line) {
         }
         throw Failure.of(
                 ExitCode.CONFLICT,
-                "the import made its last pass at " + former.at("/status/verificationTime").asText()
+                "the import made its last pass at "
+                        + former.at("/status/verificationTime").asText()
                         + ", and never changes its volumes again; to import other buckets, add --bucket and another --name");
     }
 
     ExitCode cancel(Optional<JsonNode> former) throws IOException {
         if (former.isEmpty()) {
-            throw Failure.of(ExitCode.NOT_FOUND, "there is no import " + resource.at("/metadata/name").asText() + " to cancel");
+            throw Failure.of(
+                    ExitCode.NOT_FOUND,
+                    "there is no import " + resource.at("/metadata/name").asText() + " to cancel");
         }
         cluster.delete(resource);
         if (cluster.find(secret).isPresent()) {
             cluster.delete(secret);
         }
-        session.info("the import is stopped; `" + again + "` continues it, and `" + session.moorage() + " volume rm NAME --force` deletes one of its volumes");
+        session.info("the import is stopped; `" + again + "` continues it, and `" + session.moorage()
+                + " volume rm NAME --force` deletes one of its volumes");
         return ExitCode.DONE;
     }
 }

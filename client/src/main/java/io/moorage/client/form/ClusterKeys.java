@@ -155,10 +155,10 @@ public final class ClusterKeys {
     }
 
     public List<String> names() {
- return List.copyOf(byId.keySet());
-}
+        return List.copyOf(byId.keySet());
+    }
 
-/** Name of the key that encrypts; empty: there is no key. */
+    /** Name of the key that encrypts; empty: there is no key. */
     public Optional<String> current() {
         return current;
     }

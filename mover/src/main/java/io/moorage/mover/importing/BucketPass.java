@@ -1,6 +1,5 @@
 package io.moorage.mover.importing;
 
-import io.moorage.protocol.v1.ImportStep;
 import com.google.common.base.Utf8;
 import io.moorage.admin.lifecycle.LifecycleEvaluation;
 import io.moorage.admin.lifecycle.ObjectRecords;
@@ -18,6 +17,7 @@ import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.ImportBucket;
 import io.moorage.protocol.v1.ImportPass;
+import io.moorage.protocol.v1.ImportStep;
 import io.moorage.protocol.v1.ImportWork;
 import java.io.IOException;
 import java.time.Duration;
@@ -43,15 +43,19 @@ import org.jspecify.annotations.Nullable;
 final class BucketPass {
     private static final int DELETIONS_PER_STEP = 1000;
 
-    
-
     /**
      * What the keys of one step share.
      *
      * @param isThorough whether tags, locks and headers are compared even if that takes a request for each version
- * @param isFinishing whether the applications have stopped, so that a listed version must be readable
- */
-    record PassContext(ImportBucket bucket, SourceObjects objects, Pace pace, boolean isThorough, boolean isFinishing, long nowMs) {
+     * @param isFinishing whether the applications have stopped, so that a listed version must be readable
+     */
+    record PassContext(
+            ImportBucket bucket,
+            SourceObjects objects,
+            Pace pace,
+            boolean isThorough,
+            boolean isFinishing,
+            long nowMs) {
         String idOf(String kind, String key) {
             return kind + ":" + bucket.getName() + "/" + key;
         }
@@ -101,8 +105,15 @@ final class BucketPass {
     }
 
     /** Returns whether more steps follow. */
-    boolean step(S3Source source, ImportThreads threads, Pace pace, Instant now, PassTally total) throws IOException, InterruptedException {
-        PassContext context = new PassContext(bucket, new SourceObjects(source, bucket), pace, isThorough, work.getStep() == ImportStep.IMPORT_STEP_FINISH, now.toEpochMilli());
+    boolean step(S3Source source, ImportThreads threads, Pace pace, Instant now, PassTally total)
+            throws IOException, InterruptedException {
+        PassContext context = new PassContext(
+                bucket,
+                new SourceObjects(source, bucket),
+                pace,
+                isThorough,
+                work.getStep() == ImportStep.IMPORT_STEP_FINISH,
+                now.toEpochMilli());
         PassTally tally = total.newPart();
         boolean hasMore = true;
         try {
@@ -120,10 +131,13 @@ final class BucketPass {
         return hasMore;
     }
 
-    private void comparePage(S3Source source, ListingPosition from, PassContext context, ImportThreads threads, PassTally tally)
+    private void comparePage(
+            S3Source source, ListingPosition from, PassContext context, ImportThreads threads, PassTally tally)
             throws IOException, InterruptedException {
         SourcePage page = nextPage == null ? listing.fetch(source, from) : ImportThreads.await(nextPage);
-        nextPage = page.next().map(next -> threads.submit(() -> listing.fetch(source, next))).orElse(null);
+        nextPage = page.next()
+                .map(next -> threads.submit(() -> listing.fetch(source, next)))
+                .orElse(null);
         checkRights(page, context);
         if (stored == null && target != null) {
             stored = new StoredKeys(target.store, targetPrefix, passed);
@@ -178,7 +192,10 @@ final class BucketPass {
     }
 
     private void checkRights(SourcePage page, PassContext context) throws IOException {
-        Optional<SourceVersion> sample = page.keys().stream().flatMap(List::stream).filter(version -> !version.isMarker()).findFirst();
+        Optional<SourceVersion> sample = page.keys().stream()
+                .flatMap(List::stream)
+                .filter(version -> !version.isMarker())
+                .findFirst();
         if (!hasCheckedRights && sample.isPresent()) {
             context.objects().checkRights(sample.get());
             hasCheckedRights = true;
@@ -199,19 +216,24 @@ final class BucketPass {
     /** Returns why a key cannot be stored, as far as the listing tells. */
     private Optional<String> findObstacle(String key, List<SourceVersion> versions) {
         if (key.startsWith(SnapshotNames.DIRECTORY)) {
-            return Optional.of("keys below " + SnapshotNames.DIRECTORY + " are reserved for snapshots; rename " + bucket.getName() + "/" + SnapshotNames.DIRECTORY);
+            return Optional.of("keys below " + SnapshotNames.DIRECTORY + " are reserved for snapshots; rename "
+                    + bucket.getName() + "/" + SnapshotNames.DIRECTORY);
         }
         if (isLeftToOtherPass(key, bucket.getRenamedPrefixesMap().values())) {
             return Optional.of("the key has a prefix to which other keys are renamed; choose another one for those");
         }
-        if (key.isEmpty() || key.contains("\0") || key.startsWith("\1") || !ObjectRecords.objectKey(key).equals(key)) {
+        if (key.isEmpty()
+                || key.contains("\0")
+                || key.startsWith("\1")
+                || !ObjectRecords.objectKey(key).equals(key)) {
             return Optional.of("the key has the character U+0000, or U+0001 where that is reserved");
         }
         if (Utf8.encodedLength(key) >= StoreLimits.MAX_KEY_BYTES) {
             return Optional.of("the key has " + StoreLimits.MAX_KEY_BYTES + " bytes or more");
         }
         if (versions.size() > SourceListing.MAX_VERSIONS) {
-            return Optional.of("the key has more than " + SourceListing.MAX_VERSIONS + " versions; delete old ones at the source");
+            return Optional.of(
+                    "the key has more than " + SourceListing.MAX_VERSIONS + " versions; delete old ones at the source");
         }
         return versions.stream()
                 .filter(version -> !version.isNull() && !VersionIds.isValid(version.id()))
@@ -248,21 +270,25 @@ final class BucketPass {
     }
 
     /** Where the listing has no tags, those of the copy count. */
-    private void countExpiring(String key, List<SourceVersion> versions, List<Entry> entries, PassContext context, PassTally tally) {
+    private void countExpiring(
+            String key, List<SourceVersion> versions, List<Entry> entries, PassContext context, PassTally tally) {
         if (bucket.getLifecycleCount() > 0) {
             Map<String, Map<String, String>> storedTags = new HashMap<>();
             entries.forEach(entry -> storedTags.put(VersionIds.of(entry), ObjectRecords.tags(entry)));
             tally.countExpiring(
                     key,
                     versions,
-                    version -> version.details().map(SourceVersion.ListedDetails::tags).orElseGet(() -> storedTags.getOrDefault(version.id(), Map.of())),
+                    version -> version.details()
+                            .map(SourceVersion.ListedDetails::tags)
+                            .orElseGet(() -> storedTags.getOrDefault(version.id(), Map.of())),
                     rules,
                     Instant.ofEpochMilli(context.nowMs()));
         }
     }
 
     /** Returns whether more are left. */
-    private boolean deleteSome(PassTarget from, PassContext context, ImportThreads threads, PassTally tally) throws IOException, InterruptedException {
+    private boolean deleteSome(PassTarget from, PassContext context, ImportThreads threads, PassTally tally)
+            throws IOException, InterruptedException {
         if (!mayDelete && !work.getAllowsMassDeletion() && unlisted.isMassDeletion(listedVersions, context.nowMs())) {
             tally.add(
                     "deletion:" + bucket.getName(),
@@ -274,22 +300,25 @@ final class BucketPass {
         List<Map.Entry<String, List<Unlisted>>> keys = unlisted.first(DELETIONS_PER_STEP);
         if (keys.isEmpty()) {
             if (unlisted.hasForgotten()) {
- tally.markUnfinished();
- }
+                tally.markUnfinished();
+            }
             return false;
         }
         context.objects().checkBucketExists();
         ImportThreads.awaitAll(keys.stream()
-                .<Future<?>>map(key -> threads.run(() -> delete(from.writer, key.getKey(), key.getValue(), context, tally)))
+                .<Future<?>>map(
+                        key -> threads.run(() -> delete(from.writer, key.getKey(), key.getValue(), context, tally)))
                 .toList());
         keys.forEach(key -> unlisted.put(key.getKey(), List.of()));
         return true;
     }
 
-    private void delete(VersionWriter writer, String key, List<Unlisted> versions, PassContext context, PassTally tally) throws IOException {
+    private void delete(VersionWriter writer, String key, List<Unlisted> versions, PassContext context, PassTally tally)
+            throws IOException {
         String sourceKey = listing.prefix() + key.substring(targetPrefix.length());
         // After a new rename, the volume may have keys under the former prefix.
-        boolean isRenamed = isLeftToOtherPass(sourceKey, bucket.getRenamedPrefixesMap().keySet());
+        boolean isRenamed =
+                isLeftToOtherPass(sourceKey, bucket.getRenamedPrefixesMap().keySet());
         for (Unlisted version : versions) {
             if (!isRenamed && context.objects().exists(sourceKey, version.id())) {
                 tally.add(
@@ -304,7 +333,9 @@ final class BucketPass {
                 if (e.code() != ErrorCode.ERROR_CODE_LOCKED) {
                     throw e;
                 }
-                tally.add(context.idOf("object", sourceKey), "the source has lost a version whose copy cannot be deleted: " + e.getMessage());
+                tally.add(
+                        context.idOf("object", sourceKey),
+                        "the source has lost a version whose copy cannot be deleted: " + e.getMessage());
             }
         }
     }

@@ -99,7 +99,8 @@ final class ContentCheck extends OutputStream {
         ObjectChecksum computed = partSizes.isEmpty()
                 ? new ObjectChecksum(expected.algorithm(), expected.type(), base64(checksums.getFirst()))
                 : MultipartDigests.checksum(expected.algorithm(), expected.type(), checksums);
-        boolean isSame = computed.value().equals(expected.value()) || computed.value().startsWith(expected.value() + "-");
+        boolean isSame =
+                computed.value().equals(expected.value()) || computed.value().startsWith(expected.value() + "-");
         return isSame ? Optional.of(computed) : Optional.empty();
     }
 

@@ -1,9 +1,6 @@
 package io.moorage.mover.importing;
 
 import io.moorage.admin.control.NotificationHandover;
-import io.moorage.protocol.format.StoreFormat;
-import io.moorage.protocol.v1.JobState;
-import io.moorage.protocol.v1.SourceSurvey;
 import io.moorage.admin.jobs.Skips;
 import io.moorage.client.volume.VolumeStore;
 import io.moorage.mover.assignment.AssignedCluster;
@@ -12,6 +9,7 @@ import io.moorage.mover.jobs.Job;
 import io.moorage.mover.jobs.JobKind;
 import io.moorage.objectstore.S3Source;
 import io.moorage.objectstore.TargetLocation;
+import io.moorage.protocol.format.StoreFormat;
 import io.moorage.protocol.tasks.Pace;
 import io.moorage.protocol.text.UrlSecrets;
 import io.moorage.protocol.v1.ImportBucket;
@@ -20,7 +18,9 @@ import io.moorage.protocol.v1.ImportResult;
 import io.moorage.protocol.v1.ImportStep;
 import io.moorage.protocol.v1.ImportWork;
 import io.moorage.protocol.v1.JobSpec;
+import io.moorage.protocol.v1.JobState;
 import io.moorage.protocol.v1.JobStatus;
+import io.moorage.protocol.v1.SourceSurvey;
 import io.moorage.protocol.v1.StoreLocation;
 import java.io.IOException;
 import java.time.Duration;
@@ -61,14 +61,12 @@ public final class ImportJob implements Job {
     private volatile String bucket;
     private volatile ImportResult result;
 
-    
-
     public ImportJob(AssignedCluster cluster, Supplier<JobSpec> spec) {
         this.cluster = cluster;
         this.spec = spec;
         this.work = spec.get().getImporting();
         this.bucket = work.getBucketsCount() == 0 ? "" : work.getBuckets(0).getName();
-this.series = new PassSeries(work.getStep());
+        this.series = new PassSeries(work.getStep());
         this.result = ImportResult.getDefaultInstance();
     }
 
@@ -91,12 +89,14 @@ this.series = new PassSeries(work.getStep());
     @Override
     public Next step(Pace pace) throws IOException, InterruptedException {
         boolean isNewAttempt = attempt == null;
-Attempt open = open();
+        Attempt open = open();
         if (work.getStep() == ImportStep.IMPORT_STEP_READ) {
             return readSettings(open.source);
         }
         if (tally == null && !isUpgraded()) {
-            return Next.waiting("not all groups have store format " + StoreFormat.IMPORTS + " yet; see storage.max-format", Duration.ofSeconds(2));
+            return Next.waiting(
+                    "not all groups have store format " + StoreFormat.IMPORTS + " yet; see storage.max-format",
+                    Duration.ofSeconds(2));
         }
         PassTally total = tally == null ? beginPass() : tally;
         BucketPass present = buckets.peek();
@@ -116,14 +116,15 @@ Attempt open = open();
 
     /** An earlier format neither fences a volume nor keeps the ids of versions. */
     private boolean isUpgraded() {
-        return cluster.describe().groups().stream().allMatch(group -> group.description().getStoreFormat() >= StoreFormat.IMPORTS);
+        return cluster.describe().groups().stream()
+                .allMatch(group -> group.description().getStoreFormat() >= StoreFormat.IMPORTS);
     }
 
     /** New credentials take effect after a failure, or with the next pass. */
     private Attempt open() throws IOException {
         if (attempt == null) {
             StoreLocation location = spec.get().getImporting().getSource();
-            attempt = new Attempt( new S3Source(TargetLocation.of(location)), new ImportThreads());
+            attempt = new Attempt(new S3Source(TargetLocation.of(location)), new ImportThreads());
         }
         return attempt;
     }
@@ -148,7 +149,9 @@ Attempt open = open();
         for (ImportBucket each : work.getBucketsList()) {
             PassTarget target = each.hasVolume() ? target(each) : null;
             buckets.add(new BucketPass(work, each, "", target, series.isThorough()));
-            each.getRenamedPrefixesMap().keySet().forEach(prefix -> buckets.add(new BucketPass(work, each, prefix, target, series.isThorough())));
+            each.getRenamedPrefixesMap()
+                    .keySet()
+                    .forEach(prefix -> buckets.add(new BucketPass(work, each, prefix, target, series.isThorough())));
         }
         passBegan = cluster.clock().instant();
         PassTally total = new PassTally(new Skips(work.getSkipList()), sentInStep::addAndGet);
@@ -173,7 +176,7 @@ Attempt open = open();
                 .setVerified(series.isVerified())
                 .build();
         tally = null;
-        
+
         if (!series.isSettled()) {
             return Next.MORE;
         }
@@ -182,7 +185,9 @@ Attempt open = open();
         }
         close();
         Duration pause = Duration.between(passBegan, cluster.clock().instant()).multipliedBy(PAUSE_PER_PASS);
-        return Next.waitingAsPlanned("few changes are left, so it pauses until its next pass", pause.compareTo(MIN_PAUSE) > 0 ? pause : MIN_PAUSE);
+        return Next.waitingAsPlanned(
+                "few changes are left, so it pauses until its next pass",
+                pause.compareTo(MIN_PAUSE) > 0 ? pause : MIN_PAUSE);
     }
 
     @Override
@@ -198,12 +203,16 @@ Attempt open = open();
                         switch (work.getStep()) {
                             case IMPORT_STEP_READ -> "reading the settings of " + endpoint;
                             case IMPORT_STEP_PLAN -> "listing bucket " + bucket + " of " + endpoint;
-                            default -> running == null && known.getSettled()
-                                    ? "following the changes of " + endpoint
-                                    : "pass " + (known.getPasses() + 1) + " over bucket " + bucket + " of " + endpoint;
+                            default ->
+                                running == null && known.getSettled()
+                                        ? "following the changes of " + endpoint
+                                        : "pass " + (known.getPasses() + 1) + " over bucket " + bucket + " of "
+                                                + endpoint;
                         });
         long done = running == null ? 0 : running.result().getBytes() + sentInStep.get();
-        long expected = known.hasPass() ? known.getPass().getBytes() : wanted.getImporting().getExpectedBytes();
+        long expected = known.hasPass()
+                ? known.getPass().getBytes()
+                : wanted.getImporting().getExpectedBytes();
         status.setDoneBytes(done);
         if (running != null && expected > 0) {
             status.setLeftBytes(Math.max(0, expected - done));

@@ -109,7 +109,8 @@ final class KeyCopy {
             return !context.isThorough();
         }
         try {
-            ObjectTraits listed = ObjectTraits.of(version.details().get().headers(), version.details().get().tags());
+            ObjectTraits listed = ObjectTraits.of(
+                    version.details().get().headers(), version.details().get().tags());
             return listed.hasSameFixedParts(entry, true) && listed.hasSameChangingParts(entry, context.nowMs());
         } catch (Unportable e) {
             return false;
@@ -125,7 +126,8 @@ final class KeyCopy {
     }
 
     private static boolean hasSameContent(Entry entry, SourceVersion version, String etag) {
-        return EntryEncryption.plainSize(entry) == version.size() && ContentFacts.storedEtag(entry).equals(Optional.of(etag));
+        return EntryEncryption.plainSize(entry) == version.size()
+                && ContentFacts.storedEtag(entry).equals(Optional.of(etag));
     }
 
     /** Does the work, and counts its outcome. Throws only what concerns more than this key. */
@@ -140,15 +142,17 @@ final class KeyCopy {
                 append(writer, version);
             }
         } catch (IOException e) {
- if (isExpectedChange(e)) {
- hasChanged = true;
- } else {
- report(e);
- }
- } catch (MoorageException e) {
+            if (isExpectedChange(e)) {
+                hasChanged = true;
+            } else {
+                report(e);
+            }
+        } catch (MoorageException e) {
             switch (e.code()) {
-                case ERROR_CODE_PRECONDITION_FAILED, ERROR_CODE_ALREADY_EXISTS, ERROR_CODE_NOT_FOUND -> hasChanged = true;
-                case ERROR_CODE_LOCKED, ERROR_CODE_INVALID_ARGUMENT -> report(new Unportable("cannot be made equal: " + e.getMessage()));
+                case ERROR_CODE_PRECONDITION_FAILED, ERROR_CODE_ALREADY_EXISTS, ERROR_CODE_NOT_FOUND ->
+                    hasChanged = true;
+                case ERROR_CODE_LOCKED, ERROR_CODE_INVALID_ARGUMENT ->
+                    report(new Unportable("cannot be made equal: " + e.getMessage()));
                 default -> throw e;
             }
         }
@@ -166,7 +170,8 @@ final class KeyCopy {
         if (ObjectRecords.isDeleteMarker(entry)) {
             return keepsStandIn(version);
         }
-        SourceHead head = context.objects().head(version, context.isThorough() || version.details().isPresent());
+        SourceHead head = context.objects()
+                .head(version, context.isThorough() || version.details().isPresent());
         if (!hasSameContent(entry, version, head.etag()) || !head.traits().hasSameFixedParts(entry, false)) {
             return false;
         }
@@ -190,11 +195,15 @@ final class KeyCopy {
 
     private void removeFrom(VersionWriter writer, int first) throws Unportable {
         List<Entry> doomed = new ArrayList<>(kept.subList(first, kept.size()).reversed());
-        // A new null version replaces the outdated one in the same command.
-        outdated.stream().filter(entry -> !entry.getKey().equals(key)).forEach(doomed::add);
+        // A new null version replaces the outdated one in the same command, unless that is locked.
+        outdated.stream()
+                .filter(entry -> !entry.getKey().equals(key) || entry.hasLock())
+                .forEach(doomed::add);
         for (Entry entry : doomed) {
-            if (entry.getLock().getMode() == RetentionMode.RETENTION_MODE_COMPLIANCE && entry.getLock().getRetainUntilMs() > context.nowMs()) {
-                throw new Unportable("differs from its copy, whose version " + VersionIds.of(entry) + " is locked in COMPLIANCE mode");
+            if (entry.getLock().getMode() == RetentionMode.RETENTION_MODE_COMPLIANCE
+                    && entry.getLock().getRetainUntilMs() > context.nowMs()) {
+                throw new Unportable("differs from its copy, whose version " + VersionIds.of(entry)
+                        + " is locked in COMPLIANCE mode");
             }
         }
         for (Entry entry : doomed) {
@@ -204,7 +213,8 @@ final class KeyCopy {
 
     private void remove(VersionWriter writer, Entry entry) {
         hasChanged = true;
-        Entry next = writer.remove(entry.getKey(), VersionIds.of(entry), entry.getLock().getLegalHold());
+        Entry next = writer.remove(
+                entry.getKey(), VersionIds.of(entry), entry.getLock().getLegalHold());
         if (entry.getKey().equals(key)) {
             current = next;
         }
@@ -241,7 +251,8 @@ final class KeyCopy {
                 }
             } catch (MoorageException e) {
                 switch (e.code()) {
-                    case ERROR_CODE_INVALID_ARGUMENT, ERROR_CODE_TOO_LARGE -> throw new Unportable("is refused: " + e.getMessage());
+                    case ERROR_CODE_INVALID_ARGUMENT, ERROR_CODE_TOO_LARGE ->
+                        throw new Unportable("is refused: " + e.getMessage());
                     default -> throw e;
                 }
             }
@@ -249,7 +260,11 @@ final class KeyCopy {
     }
 
     private VerifiedContent open(SourceVersion version) throws IOException {
-        return new VerifiedContent(context.objects(), version, context.isThorough() && version.details().isEmpty(), context.pace());
+        return new VerifiedContent(
+                context.objects(),
+                version,
+                context.isThorough() && version.details().isEmpty(),
+                context.pace());
     }
 
     /** Reports a failure that the user skips, and throws any other. */
@@ -261,11 +276,13 @@ final class KeyCopy {
     }
 
     private boolean isExpectedChange(IOException failure) {
- return failure instanceof ChangedMeanwhile && !context.isFinishing();
-}
+        return failure instanceof ChangedMeanwhile && !context.isFinishing();
+    }
 
-private String idOf(IOException failure) {
-        return context.idOf(isLasting(failure) ? "object" : PassTally.UNREADABLE, wanted.getFirst().key());
+    private String idOf(IOException failure) {
+        return context.idOf(
+                isLasting(failure) ? "object" : PassTally.UNREADABLE,
+                wanted.getFirst().key());
     }
 
     private static boolean isLasting(IOException failure) {

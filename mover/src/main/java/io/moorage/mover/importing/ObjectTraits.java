@@ -101,14 +101,16 @@ record ObjectTraits(
 
     private static ObjectLock lock(Map<String, String> fields) throws Unportable {
         ObjectLock.Builder lock = ObjectLock.newBuilder()
-                .setLegalHold(fields.getOrDefault("x-amz-object-lock-legal-hold", "").equalsIgnoreCase("ON"));
+                .setLegalHold(
+                        fields.getOrDefault("x-amz-object-lock-legal-hold", "").equalsIgnoreCase("ON"));
         String mode = fields.getOrDefault("x-amz-object-lock-mode", "");
         String until = fields.getOrDefault("x-amz-object-lock-retain-until-date", "");
         try {
             return mode.isEmpty()
                     ? lock.build()
                     : lock.setMode(RetentionMode.valueOf("RETENTION_MODE_" + mode.toUpperCase(Locale.ROOT)))
-                            .setRetainUntilMs(OffsetDateTime.parse(until).toInstant().toEpochMilli())
+                            .setRetainUntilMs(
+                                    OffsetDateTime.parse(until).toInstant().toEpochMilli())
                             .build();
         } catch (IllegalArgumentException | DateTimeException | ArithmeticException e) {
             throw new Unportable("has a retention that cannot be read: '" + mode + "' until '" + until + "'");
@@ -132,7 +134,10 @@ record ObjectTraits(
 
     private static List<MetadataItem> items(Map<String, String> values) {
         return values.entrySet().stream()
-                .map(item -> MetadataItem.newBuilder().setName(item.getKey()).setValue(item.getValue()).build())
+                .map(item -> MetadataItem.newBuilder()
+                        .setName(item.getKey())
+                        .setValue(item.getValue())
+                        .build())
                 .collect(Collectors.toCollection(ArrayList::new));
     }
 
@@ -144,7 +149,9 @@ record ObjectTraits(
     boolean hasSameFixedParts(Entry entry, boolean isFromListing) {
         Map<String, String> stored = asMap(entry.getAttributesList());
         stored.keySet().removeIf(name -> !ATTRIBUTES.containsValue(name) || (isFromListing && name.equals(EXPIRES)));
-        boolean lacksEncryption = !encryption.isEmpty() && entry.getSize() > 0 && EntryEncryption.find(entry.getAttributesList()).isEmpty();
+        boolean lacksEncryption = !encryption.isEmpty()
+                && entry.getSize() > 0
+                && EntryEncryption.find(entry.getAttributesList()).isEmpty();
         return contentType.equals(entry.getContentType())
                 && !lacksEncryption
                 && metadata.equals(asMap(entry.getMetadataList()))

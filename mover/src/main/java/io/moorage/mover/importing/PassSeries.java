@@ -40,7 +40,9 @@ final class PassSeries {
     }
 
     boolean wouldVerify(ImportPass pass) {
-        return step == ImportStep.IMPORT_STEP_FINISH && pass.getChanges() == 0 && pass.getBlocking().getCount() == 0;
+        return step == ImportStep.IMPORT_STEP_FINISH
+                && pass.getChanges() == 0
+                && pass.getBlocking().getCount() == 0;
     }
 
     void add(ImportPass pass) {
@@ -50,7 +52,10 @@ final class PassSeries {
         isVerified = wouldVerify(pass);
         if (step == ImportStep.IMPORT_STEP_FINISH) {
             changingPasses += pass.getChanges() > 0 && !awaitsRetry ? 1 : 0;
-            isSettled = !awaitsRetry && (pass.getChanges() == 0 || pass.getBlocking().getCount() > 0 || changingPasses >= MAX_CHANGING_PASSES);
+            isSettled = !awaitsRetry
+                    && (pass.getChanges() == 0
+                            || pass.getBlocking().getCount() > 0
+                            || changingPasses >= MAX_CHANGING_PASSES);
             isThorough = hasFailed || !isThorough;
         } else {
             // A source that changes as fast as it is copied never has few changes.

@@ -60,21 +60,33 @@ final class PassTally {
     synchronized void countKey(List<SourceVersion> versions) {
         pass.setObjects(pass.getObjects() + (versions.getLast().isMarker() ? 0 : 1))
                 .setVersions(pass.getVersions() + versions.size())
-                .setBytes(pass.getBytes() + versions.stream().mapToLong(SourceVersion::size).sum());
+                .setBytes(pass.getBytes()
+                        + versions.stream().mapToLong(SourceVersion::size).sum());
     }
 
     /** Counts the versions of a key that the rules would expire now. */
     synchronized void countExpiring(
-            String key, List<SourceVersion> versions, Function<SourceVersion, Map<String, String>> tags, LifecycleEvaluation rules, Instant now) {
+            String key,
+            List<SourceVersion> versions,
+            Function<SourceVersion, Map<String, String>> tags,
+            LifecycleEvaluation rules,
+            Instant now) {
         int keptNoncurrent = 0;
         for (int i = versions.size() - 1; i >= 0; i--) {
             SourceVersion listed = versions.get(i);
             boolean isCurrent = i == versions.size() - 1;
             Version version = new Version(
-                    key, listed.size(), tags.apply(listed), Instant.ofEpochMilli(versions.get(isCurrent ? i : i + 1).modifiedMs()));
-            boolean expires = (isCurrent ? rules.expiredBy(version, now) : rules.noncurrentExpiredBy(version, keptNoncurrent, now)).isPresent();
+                    key,
+                    listed.size(),
+                    tags.apply(listed),
+                    Instant.ofEpochMilli(versions.get(isCurrent ? i : i + 1).modifiedMs()));
+            boolean expires = (isCurrent
+                            ? rules.expiredBy(version, now)
+                            : rules.noncurrentExpiredBy(version, keptNoncurrent, now))
+                    .isPresent();
             if (expires && !listed.isMarker()) {
-                pass.setExpiringVersions(pass.getExpiringVersions() + 1).setExpiringBytes(pass.getExpiringBytes() + listed.size());
+                pass.setExpiringVersions(pass.getExpiringVersions() + 1)
+                        .setExpiringBytes(pass.getExpiringBytes() + listed.size());
             }
             keptNoncurrent += expires || isCurrent ? 0 : 1;
         }
@@ -86,7 +98,9 @@ final class PassTally {
                 .setId(id)
                 .setReason(Ascii.truncate(Reasons.foreign(reason), MAX_REASON_CHARS, "..."))
                 .build();
-        merge(isSkipped ? pass.getSkippedBuilder() : pass.getBlockingBuilder(), Obstacles.newBuilder().setCount(1).addFirst(obstacle).build());
+        merge(
+                isSkipped ? pass.getSkippedBuilder() : pass.getBlockingBuilder(),
+                Obstacles.newBuilder().setCount(1).addFirst(obstacle).build());
         pass.setFailures(pass.getFailures() + (!isSkipped && id.startsWith(UNREADABLE) ? 1 : 0));
     }
 
@@ -103,7 +117,7 @@ final class PassTally {
                 .setExpiringVersions(pass.getExpiringVersions() + part.getExpiringVersions())
                 .setExpiringBytes(pass.getExpiringBytes() + part.getExpiringBytes())
                 .setFailures(pass.getFailures() + part.getFailures())
-.setUnfinished(pass.getUnfinished() || part.getUnfinished());
+                .setUnfinished(pass.getUnfinished() || part.getUnfinished());
         merge(pass.getBlockingBuilder(), part.getBlocking());
         merge(pass.getSkippedBuilder(), part.getSkipped());
     }

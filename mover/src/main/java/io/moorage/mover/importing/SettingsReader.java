@@ -28,8 +28,19 @@ final class SettingsReader {
     private static final int MAX_BYTES = 32 << 20;
 
     private static final List<String> SETTINGS = List.of(
-            "versioning", "object-lock", "encryption", "policy", "lifecycle", "cors", "tagging", "notification", "website",
-            "publicAccessBlock", "replication", "acl", "logging");
+            "versioning",
+            "object-lock",
+            "encryption",
+            "policy",
+            "lifecycle",
+            "cors",
+            "tagging",
+            "notification",
+            "website",
+            "publicAccessBlock",
+            "replication",
+            "acl",
+            "logging");
 
     private final ImportWork work;
     private final SourceSurvey.Builder settings = SourceSurvey.newBuilder();
@@ -51,7 +62,11 @@ final class SettingsReader {
         String token = "";
         for (int page = 0; page == 0 || !token.isEmpty(); page++) {
             SourceRequest request = new SourceRequest(
-                    "", "", token.isEmpty() ? Map.of("max-buckets", "10000") : Map.of("max-buckets", "10000", "continuation-token", token));
+                    "",
+                    "",
+                    token.isEmpty()
+                            ? Map.of("max-buckets", "10000")
+                            : Map.of("max-buckets", "10000", "continuation-token", token));
             SourceReply reply = source.read(request);
             if (!reply.isSuccess()) {
                 throw source.refusal(request, reply);
@@ -61,7 +76,8 @@ final class SettingsReader {
             list.items("Buckets", "Bucket").forEach(bucket -> names.add(bucket.text("Name")));
             token = list.text("ContinuationToken");
             if (names.size() > MAX_BUCKETS || page > MAX_BUCKETS) {
-                throw new IOException("the source has more than " + MAX_BUCKETS + " buckets; import them in groups, with spec.buckets");
+                throw new IOException("the source has more than " + MAX_BUCKETS
+                        + " buckets; import them in groups, with spec.buckets");
             }
         }
     }
@@ -81,9 +97,11 @@ final class SettingsReader {
             return false;
         }
         boolean isSkipped = new Skips(work.getSkipList()).covers("bucket:" + name);
-        SourceSurvey.Bucket bucket = isSkipped ? SourceSurvey.Bucket.newBuilder().setName(name).build() : readBucket(source, name);
+        SourceSurvey.Bucket bucket =
+                isSkipped ? SourceSurvey.Bucket.newBuilder().setName(name).build() : readBucket(source, name);
         if (bytes + bucket.getSerializedSize() > MAX_BYTES) {
-            throw new IOException("the settings of the source's buckets have more than 32 MiB; import them in groups, with spec.buckets");
+            throw new IOException(
+                    "the settings of the source's buckets have more than 32 MiB; import them in groups, with spec.buckets");
         }
         bytes += bucket.getSerializedSize();
         settings.addBuckets(bucket);

@@ -56,7 +56,9 @@ record SourceListing(ImportBucket bucket, String prefix, boolean isMinio) {
         try {
             return page(document, position, isOrdered);
         } catch (IllegalArgumentException | DateTimeException e) {
-            throw new IOException("the listing of bucket " + bucket.getName() + " cannot be used: " + Reasons.foreign(e.getMessage()), e);
+            throw new IOException(
+                    "the listing of bucket " + bucket.getName() + " cannot be used: " + Reasons.foreign(e.getMessage()),
+                    e);
         }
     }
 
@@ -79,7 +81,8 @@ record SourceListing(ImportBucket bucket, String prefix, boolean isMinio) {
     }
 
     private SourcePage page(SourceXml document, ListingPosition position, boolean isOrdered) {
-        if (document.name().equals("ListBucketResult") == bucket.getVersioned() || !document.text("IsTruncated").matches("true|false")) {
+        if (document.name().equals("ListBucketResult") == bucket.getVersioned()
+                || !document.text("IsTruncated").matches("true|false")) {
             throw new IllegalArgumentException("it is not the kind of listing that was asked for");
         }
         boolean isEncoded = document.text("EncodingType").equalsIgnoreCase("url");
@@ -95,12 +98,21 @@ record SourceListing(ImportBucket bucket, String prefix, boolean isMinio) {
         Optional<ListingPosition> next = Optional.empty();
         if (document.text("IsTruncated").equals("true")) {
             Map<String, String> parameters = continuation(document, isEncoded);
-            Optional<String> lastKey = Optional.ofNullable(parameters.get("key-marker")).filter(byKey::containsKey)
+            Optional<String> lastKey = Optional.ofNullable(parameters.get("key-marker"))
+                    .filter(byKey::containsKey)
                     .or(() -> byKey.keySet().stream().reduce((first, second) -> second));
             next = Optional.of(new ListingPosition(
-                    parameters, lastKey.map(byKey::remove).map(held -> List.copyOf(held.values())).orElse(List.of())));
+                    parameters,
+                    lastKey.map(byKey::remove)
+                            .map(held -> List.copyOf(held.values()))
+                            .orElse(List.of())));
         }
-        return new SourcePage(byKey.values().stream().map(versions -> oldestFirst(versions, isOrdered)).toList(), listed == 0, next);
+        return new SourcePage(
+                byKey.values().stream()
+                        .map(versions -> oldestFirst(versions, isOrdered))
+                        .toList(),
+                listed == 0,
+                next);
     }
 
     /** A store begins a key again if the version at which its page ended is gone. */
@@ -140,7 +152,8 @@ record SourceListing(ImportBucket bucket, String prefix, boolean isMinio) {
     private SourceVersion version(SourceXml item, boolean isEncoded) {
         String key = isEncoded ? PercentCoding.decodeQuery(item.text("Key")) : item.text("Key");
         if (!key.startsWith(prefix)) {
-            throw new IllegalArgumentException("it has the key '" + key + "', which lacks the prefix that was asked for");
+            throw new IllegalArgumentException(
+                    "it has the key '" + key + "', which lacks the prefix that was asked for");
         }
         boolean isMarker = item.name().equals("DeleteMarker");
         String id = bucket.getVersioned() ? item.text("VersionId") : "";

@@ -65,8 +65,8 @@ final class SourceObjects {
         for (String part : bucket.getLocking() ? List.of("tagging", "retention", "legal-hold") : List.of("tagging")) {
             SourceReply reply = source.read(request(sample.key(), sample.id(), Map.of(part, ""), Map.of()));
             if (reply.status() == 403) {
-                throw new IOException("the credentials may not read the " + part + " of objects in bucket " + bucket.getName()
-                        + ", so the import would lose it; use a key that may");
+                throw new IOException("the credentials may not read the " + part + " of objects in bucket "
+                        + bucket.getName() + ", so the import would lose it; use a key that may");
             }
         }
     }
@@ -113,7 +113,11 @@ final class SourceObjects {
 
     /** Requests the content from an offset on, if it still has an ETag. The caller closes the response. */
     SourceReply open(SourceVersion version, String etag, long offset) throws IOException {
-        SourceRequest request = request(version.key(), version.id(), Map.of(), offset == 0 ? Map.of() : Map.of("Range", "bytes=" + offset + "-"));
+        SourceRequest request = request(
+                version.key(),
+                version.id(),
+                Map.of(),
+                offset == 0 ? Map.of() : Map.of("Range", "bytes=" + offset + "-"));
         SourceReply reply = check(request, source.open(request));
         if (!SourceVersion.unquoted(reply.header("ETag").orElse("")).equals(etag)) {
             reply.close();
@@ -144,7 +148,10 @@ final class SourceObjects {
 
     /** Reads the headers of a response about the whole version. */
     SourceHead describe(SourceVersion version, SourceReply reply, boolean asksForTags) throws IOException {
-        boolean hasOtherSize = reply.header("Content-Length").map(Longs::tryParse).filter(size -> size != version.size()).isPresent();
+        boolean hasOtherSize = reply.header("Content-Length")
+                .map(Longs::tryParse)
+                .filter(size -> size != version.size())
+                .isPresent();
         if (hasOtherSize || hasOtherTime(version, reply)) {
             throw new ChangedMeanwhile();
         }
@@ -152,10 +159,12 @@ final class SourceObjects {
         if (!etag.matches("[\\w.+/=-]{1,128}")) {
             throw new Unportable("has an ETag that cannot be kept: '" + etag + "'");
         }
-        int count = reply.header("x-amz-tagging-count").map(Longs::tryParse).orElse(0L).intValue();
-        Map<String, String> tags = version.details()
-                .map(SourceVersion.ListedDetails::tags)
-                .orElse(Map.of());
+        int count = reply.header("x-amz-tagging-count")
+                .map(Longs::tryParse)
+                .orElse(0L)
+                .intValue();
+        Map<String, String> tags =
+                version.details().map(SourceVersion.ListedDetails::tags).orElse(Map.of());
         if (asksForTags || tags.size() != count) {
             tags = tags(version);
         }
@@ -167,7 +176,8 @@ final class SourceObjects {
         try {
             return version.isNull()
                     && reply.header("Last-Modified")
-                            .map(time -> ZonedDateTime.parse(time, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant())
+                            .map(time -> ZonedDateTime.parse(time, DateTimeFormatter.RFC_1123_DATE_TIME)
+                                    .toInstant())
                             .filter(time -> Math.abs(time.toEpochMilli() - version.modifiedMs()) >= 1000)
                             .isPresent();
         } catch (DateTimeException e) {
@@ -179,8 +189,12 @@ final class SourceObjects {
         for (ChecksumAlgorithm algorithm : ChecksumAlgorithm.values()) {
             String value = reply.header(algorithm.header()).orElse("");
             if (value.matches("[A-Za-z0-9+/=]+(-\\d+)?")) {
-                boolean isComposite = value.contains("-") || reply.header("x-amz-checksum-type").equals(Optional.of("COMPOSITE"));
-                return Optional.of(new ObjectChecksum(algorithm, isComposite ? ObjectChecksum.Type.COMPOSITE : ObjectChecksum.Type.FULL_OBJECT, value));
+                boolean isComposite = value.contains("-")
+                        || reply.header("x-amz-checksum-type").equals(Optional.of("COMPOSITE"));
+                return Optional.of(new ObjectChecksum(
+                        algorithm,
+                        isComposite ? ObjectChecksum.Type.COMPOSITE : ObjectChecksum.Type.FULL_OBJECT,
+                        value));
             }
         }
         return Optional.empty();
@@ -233,17 +247,28 @@ final class SourceObjects {
         String marker = "0";
         while (sizes.size() <= StoreLimits.MAX_PARTS) {
             Map<String, String> headers = Map.of(
-                    "x-amz-object-attributes", "ObjectParts", "x-amz-max-parts", "1000", "x-amz-part-number-marker", marker);
+                    "x-amz-object-attributes",
+                    "ObjectParts",
+                    "x-amz-max-parts",
+                    "1000",
+                    "x-amz-part-number-marker",
+                    marker);
             SourceXml document;
-            try (SourceReply reply = source.open(request(version.key(), version.id(), Map.of("attributes", ""), headers))) {
+            try (SourceReply reply =
+                    source.open(request(version.key(), version.id(), Map.of("attributes", ""), headers))) {
                 if (!reply.isSuccess() || reply.header("ETag").isPresent()) {
                     return List.of();
                 }
                 document = SourceXml.parse(ByteStreams.limit(reply.body(), 1 << 20), "GetObjectAttributes");
             }
             List<SourceXml> parts = document.items("ObjectParts", "Part");
-            parts.forEach(part -> sizes.add(Optional.ofNullable(Longs.tryParse(part.text("Size"))).orElse(-1L)));
-            if (parts.isEmpty() || !document.child("ObjectParts").orElseThrow().text("IsTruncated").equals("true")) {
+            parts.forEach(part -> sizes.add(
+                    Optional.ofNullable(Longs.tryParse(part.text("Size"))).orElse(-1L)));
+            if (parts.isEmpty()
+                    || !document.child("ObjectParts")
+                            .orElseThrow()
+                            .text("IsTruncated")
+                            .equals("true")) {
                 break;
             }
             marker = parts.getLast().text("PartNumber");
@@ -255,7 +280,8 @@ final class SourceObjects {
     private List<Long> measuredParts(SourceVersion version, long count) throws IOException {
         List<Long> sizes = new ArrayList<>();
         for (int part = 1; part <= count; part++) {
-            SourceReply reply = source.head(request(version.key(), version.id(), Map.of("partNumber", Integer.toString(part)), Map.of()));
+            SourceReply reply = source.head(
+                    request(version.key(), version.id(), Map.of("partNumber", Integer.toString(part)), Map.of()));
             Long size = reply.header("Content-Length").map(Longs::tryParse).orElse(null);
             if (!reply.isSuccess() || size == null || (count > 1 && size == version.size())) {
                 return List.of();

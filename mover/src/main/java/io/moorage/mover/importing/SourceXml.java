@@ -32,7 +32,8 @@ record SourceXml(String name, String text, List<SourceXml> children) {
             }
             return read(in, 0);
         } catch (XMLStreamException e) {
-            throw new IOException("the source's answer is no document of S3; check that the endpoint is that of its S3 API", e);
+            throw new IOException(
+                    "the source's answer is no document of S3; check that the endpoint is that of its S3 API", e);
         }
     }
 

@@ -35,14 +35,20 @@ final class StoredKeys {
 
     private static Iterator<Entry> list(VolumeStore store, String prefix, String keyMarker, int limit) {
         return new AbstractIterator<>() {
-            private ListVersionsResponse page = ListVersionsResponse.newBuilder().setTruncated(true).setNextKeyMarker(keyMarker).build();
+            private ListVersionsResponse page = ListVersionsResponse.newBuilder()
+                    .setTruncated(true)
+                    .setNextKeyMarker(keyMarker)
+                    .build();
             private Iterator<EntryVersion> rest = Collections.emptyIterator();
 
             @Override
             protected @Nullable Entry computeNext() {
                 while (!rest.hasNext() && page.getTruncated()) {
-                    page = store.versions().listVersions(
-                            new VersionListing(prefix, "", page.getNextKeyMarker(), page.getNextVersionMarker(), limit), CallOptions.DEFAULT);
+                    page = store.versions()
+                            .listVersions(
+                                    new VersionListing(
+                                            prefix, "", page.getNextKeyMarker(), page.getNextVersionMarker(), limit),
+                                    CallOptions.DEFAULT);
                     rest = page.getVersionsList().iterator();
                 }
                 return rest.hasNext() ? rest.next().getEntry() : endOfData();
@@ -57,7 +63,9 @@ final class StoredKeys {
 
     /** Returns the next key without passing it. */
     Optional<String> peek() {
-        return versions.hasNext() ? Optional.of(ObjectRecords.objectKey(versions.peek().getKey())) : Optional.empty();
+        return versions.hasNext()
+                ? Optional.of(ObjectRecords.objectKey(versions.peek().getKey()))
+                : Optional.empty();
     }
 
     /** Passes a key if it is the next one, and returns its versions, oldest first. */

@@ -37,7 +37,8 @@ final class UnlistedVersions {
         bytes -= former == null ? 0 : bytesOf(key, former.size());
         List<Unlisted> fitting = versions.stream()
                 .limit(Math.max(0, MAX_BYTES - bytes) / bytesOf(key, 1))
-                .map(entry -> new Unlisted(entry.getKey(), VersionIds.of(entry), entry.getLock().getLegalHold(), entry.getModifiedAtMs()))
+                .map(entry -> new Unlisted(
+                        entry.getKey(), VersionIds.of(entry), entry.getLock().getLegalHold(), entry.getModifiedAtMs()))
                 .toList();
         forgotten += versions.size() - fitting.size();
         if (!fitting.isEmpty()) {
@@ -48,7 +49,9 @@ final class UnlistedVersions {
 
     /** Takes back a key that was passed over, because the source lists it later than its bytes say. */
     void found(String key, int versions) {
-        forgotten = Math.max(0, forgotten - versions + remembered.getOrDefault(key, List.of()).size());
+        forgotten = Math.max(
+                0,
+                forgotten - versions + remembered.getOrDefault(key, List.of()).size());
         put(key, List.of());
     }
 
@@ -75,6 +78,9 @@ final class UnlistedVersions {
 
     /** Returns the first keys. {@link #put} removes them. */
     List<Map.Entry<String, List<Unlisted>>> first(int limit) {
-        return remembered.entrySet().stream().limit(limit).map(Map.Entry::copyOf).toList();
+        return remembered.entrySet().stream()
+                .limit(limit)
+                .map(Map.Entry::copyOf)
+                .toList();
     }
 }

@@ -60,7 +60,8 @@ final class VersionWriter {
      * @param current the key's current entry. The write fails if that has changed, so an attempt that was given up cannot overtake a later one
      * @param onDone takes the number of bytes that were sent
      */
-    Entry copy(String key, SourceVersion version, Reading reading, @Nullable Entry current, Pace pace, LongConsumer onDone)
+    Entry copy(
+            String key, SourceVersion version, Reading reading, @Nullable Entry current, Pace pace, LongConsumer onDone)
             throws IOException {
         Semaphore turns = version.size() >= LONG_BYTES ? longWrites : shortWrites;
         int permits = version.size() > StoreLimits.MAX_INLINE_BYTES ? 1 : 0;
@@ -76,7 +77,14 @@ final class VersionWriter {
             if (key.endsWith("/")) {
                 content.rehearse();
                 return store.versions()
-                        .putDirectory(new DirectoryOptions(key, traits.contentType(), traits.metadataItems(), attributes(content, "", true), original), call)
+                        .putDirectory(
+                                new DirectoryOptions(
+                                        key,
+                                        traits.contentType(),
+                                        traits.metadataItems(),
+                                        attributes(content, "", true),
+                                        original),
+                                call)
                         .getEntry();
             }
             String keyName = keyName(traits);
@@ -103,8 +111,11 @@ final class VersionWriter {
     private static Precondition original(SourceVersion version, @Nullable Entry current) {
         Precondition.Builder original = Precondition.newBuilder()
                 // The time 0 means that it is not known.
-                .setOriginal(Original.newBuilder().setModifiedAtMs(Math.max(1, version.modifiedMs())).setVersionId(version.id()));
-        return (current == null ? original.setMustNotExist(true) : original.addVersionAnyOf(current.getVersion())).build();
+                .setOriginal(Original.newBuilder()
+                        .setModifiedAtMs(Math.max(1, version.modifiedMs()))
+                        .setVersionId(version.id()));
+        return (current == null ? original.setMustNotExist(true) : original.addVersionAnyOf(current.getVersion()))
+                .build();
     }
 
     /** The cluster's key of the same name, or else its first one, encrypts what the source has encrypted. */
@@ -115,12 +126,17 @@ final class VersionWriter {
         ClusterKeys known = keys.get();
         return known.find(traits.keyName()).isPresent()
                 ? traits.keyName()
-                : known.current().orElseThrow(() -> new Unportable("is encrypted, and the cluster has no key for SSE-S3; see `moorage status`"));
+                : known.current()
+                        .orElseThrow(() -> new Unportable(
+                                "is encrypted, and the cluster has no key for SSE-S3; see `moorage status`"));
     }
 
     private static List<Digest> digests(ContentCheck check) {
         return check.wholeMd5().stream()
-                .map(md5 -> Digest.newBuilder().setAlgorithm(ObjectRecords.MD5).setValue(ByteString.copyFrom(md5)).build())
+                .map(md5 -> Digest.newBuilder()
+                        .setAlgorithm(ObjectRecords.MD5)
+                        .setValue(ByteString.copyFrom(md5))
+                        .build())
                 .toList();
     }
 
@@ -128,12 +144,18 @@ final class VersionWriter {
         List<MetadataItem> attributes = content.traits().attributes();
         ContentCheck check = content.passedCheck();
         // A directory has no digest from which its ETag could follow.
-        ContentFacts facts = isDirectory && check.facts().etag().isEmpty() ? check.facts().withEtag(check.computedEtag()) : check.facts();
+        ContentFacts facts = isDirectory && check.facts().etag().isEmpty()
+                ? check.facts().withEtag(check.computedEtag())
+                : check.facts();
         if (facts.isWorthStoring()) {
-            attributes.add(MetadataItem.newBuilder().setName(ContentFacts.ATTRIBUTE).setValue(facts.encode()).build());
+            attributes.add(MetadataItem.newBuilder()
+                    .setName(ContentFacts.ATTRIBUTE)
+                    .setValue(facts.encode())
+                    .build());
         }
         if (!keyName.isEmpty()) {
-            attributes.add(EntryEncryption.attribute(content.traits().encryption().startsWith("aws:kms"), keyName, content.size()));
+            attributes.add(EntryEncryption.attribute(
+                    content.traits().encryption().startsWith("aws:kms"), keyName, content.size()));
         }
         return attributes;
     }
@@ -151,23 +173,33 @@ final class VersionWriter {
     void amend(Entry entry, ObjectTraits traits, long nowMs) {
         VersionSelector selector = VersionIds.selector(VersionIds.of(entry));
         if (!traits.hasSameTags(entry)) {
-            store.versions().setAttributes(
-                    entry.getKey(), selector, traits.tagAttribute(), List.of(ObjectRecords.TAGS), Precondition.getDefaultInstance(), call);
+            store.versions()
+                    .setAttributes(
+                            entry.getKey(),
+                            selector,
+                            traits.tagAttribute(),
+                            List.of(ObjectRecords.TAGS),
+                            Precondition.getDefaultInstance(),
+                            call);
         }
         if (!traits.hasSameHold(entry)) {
-            store.versions().setLegalHold(entry.getKey(), selector, traits.lock().getLegalHold(), call);
+            store.versions()
+                    .setLegalHold(entry.getKey(), selector, traits.lock().getLegalHold(), call);
         }
         if (!traits.hasSameRetention(entry, nowMs)) {
             Retention.Builder retention = Retention.newBuilder();
             if (traits.lock().getRetainUntilMs() > nowMs) {
-                retention.setMode(traits.lock().getMode()).setRetainUntilMs(traits.lock().getRetainUntilMs());
+                retention
+                        .setMode(traits.lock().getMode())
+                        .setRetainUntilMs(traits.lock().getRetainUntilMs());
             }
             store.versions().setRetention(entry.getKey(), selector, retention.build(), true, call);
         }
     }
 
     /** Removes a version, also one under a hold or in GOVERNANCE mode. Returns the key's current entry afterwards. */
-    @Nullable Entry remove(String key, String id, boolean isHeld) {
+    @Nullable
+    Entry remove(String key, String id, boolean isHeld) {
         if (isHeld) {
             store.versions().setLegalHold(key, VersionIds.selector(id), false, call);
         }

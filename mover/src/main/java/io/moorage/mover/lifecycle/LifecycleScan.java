@@ -1,6 +1,5 @@
 package io.moorage.mover.lifecycle;
 
-import io.moorage.protocol.v1.Volume;
 import io.moorage.admin.lifecycle.LifecycleEvaluation;
 import io.moorage.admin.lifecycle.LifecycleEvaluation.Version;
 import io.moorage.admin.lifecycle.ObjectRecords;
@@ -23,6 +22,7 @@ import io.moorage.protocol.v1.ListVersionsResponse;
 import io.moorage.protocol.v1.MetadataItem;
 import io.moorage.protocol.v1.Precondition;
 import io.moorage.protocol.v1.SiteRole;
+import io.moorage.protocol.v1.Volume;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,5 @@
 package io.moorage.operator.identity;
 
-import io.moorage.crds.Import.ImportSource;
 import com.google.common.base.Strings;
 import com.google.protobuf.ByteString;
 import io.fabric8.kubernetes.api.model.Secret;
@@ -9,6 +8,7 @@ import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.moorage.crds.CommonTypes.AddressingStyle;
 import io.moorage.crds.CommonTypes.BackupRepository;
 import io.moorage.crds.CommonTypes.Reference;
+import io.moorage.crds.Import.ImportSource;
 import io.moorage.crds.SiteTypes.Site;
 import io.moorage.crds.SiteTypes.SiteType;
 import io.moorage.crds.StorageCluster;

@@ -47,13 +47,20 @@ final class ImportPlan {
      * @param volumes all of the namespace
      * @param storedNames of the volumes on the storage nodes, with those whose Volume was deleted
      */
-    record ClusterContents(StorageCluster cluster, List<Volume> volumes, Set<String> storedNames, List<StorageUser> users) {}
+    record ClusterContents(
+            StorageCluster cluster, List<Volume> volumes, Set<String> storedNames, List<StorageUser> users) {}
 
     /**
      * @param resource null until the Volume exists
      * @param isPlaced false if the bucket cannot have its volume's name
      */
-    record PlannedBucket(String name, String volume, ImportedBucket settings, Map<String, String> renamedPrefixes, @Nullable Volume resource, boolean isPlaced) {}
+    record PlannedBucket(
+            String name,
+            String volume,
+            ImportedBucket settings,
+            Map<String, String> renamedPrefixes,
+            @Nullable Volume resource,
+            boolean isPlaced) {}
 
     private final Import task;
     private final Skips skips;
@@ -95,7 +102,13 @@ final class ImportPlan {
     }
 
     private void planBucket(
-            SourceSurvey.Bucket bucket, String volume, @Nullable Volume resource, boolean isTaken, SourceSurvey source, ClusterContents present, BucketImportRules rules) {
+            SourceSurvey.Bucket bucket,
+            String volume,
+            @Nullable Volume resource,
+            boolean isTaken,
+            SourceSurvey source,
+            ClusterContents present,
+            BucketImportRules rules) {
         String name = bucket.getName();
         Optional<String> conflict = isTaken
                 ? Optional.of("another bucket gets the name " + volume + " too")
@@ -110,12 +123,19 @@ final class ImportPlan {
                         .build();
         ImportedBucket settings = rules.translate(
                 new SourceBucket(name, source.getMinio(), bucket.getDocumentsMap()),
-                new Destination(conflict.isEmpty() ? volume : name, defaults, Set.copyOf(source.getKeyNamesList()), Set.copyOf(source.getNotificationTargetsList())));
+                new Destination(
+                        conflict.isEmpty() ? volume : name,
+                        defaults,
+                        Set.copyOf(source.getKeyNamesList()),
+                        Set.copyOf(source.getNotificationTargetsList())));
         settings.obstacles().forEach(this::add);
         notes.addAll(settings.notes());
-        new TreeSet<>(bucket.getRefusalsMap().keySet()).forEach(setting -> add(
-                "setting:" + name + "/" + setting,
-                "the source answers " + bucket.getRefusalsOrThrow(setting) + "; use a key that may read this setting. Skipping treats the bucket as if it had none"));
+        new TreeSet<>(bucket.getRefusalsMap().keySet())
+                .forEach(
+                        setting -> add(
+                                "setting:" + name + "/" + setting,
+                                "the source answers " + bucket.getRefusalsOrThrow(setting)
+                                        + "; use a key that may read this setting. Skipping treats the bucket as if it had none"));
         Map<String, String> prefixes = renames.ofPrefixes(name);
         if (!prefixes.isEmpty()) {
             checkRenamedKeys(name, settings.finished(), source.getMinio());
@@ -126,26 +146,33 @@ final class ImportPlan {
     /** Policies and rules select keys by their prefixes, and a rename could move keys into an Allow or an expiry, or out of a Deny. */
     private void checkRenamedKeys(String bucket, VolumeSpec finished, boolean hasUsers) {
         if (finished.policy() != null || !finished.lifecycle().isEmpty()) {
-            add("setting:" + bucket + "/rename", "the bucket's policy and lifecycle rules will apply to the renamed keys by their new names; check them, and skip this");
+            add(
+                    "setting:" + bucket + "/rename",
+                    "the bucket's policy and lifecycle rules will apply to the renamed keys by their new names; check them, and skip this");
         }
         if (hasUsers) {
             notes.add("The policies of users apply to the renamed keys of bucket " + bucket + " by their new names.");
         }
     }
 
-    private Optional<String> findConflict(String bucket, String volume, @Nullable Volume resource, ClusterContents present) {
+    private Optional<String> findConflict(
+            String bucket, String volume, @Nullable Volume resource, ClusterContents present) {
         if (volume.equals("system")) {
             return Optional.of("the name system is reserved for the cluster's own volume");
         }
         if (volume.length() < 3 || volume.length() > 63 || !volume.matches(ValidationRules.DNS_SUBDOMAIN)) {
-            return Optional.of("the name '" + volume + "' must have 3 to 63 lower case letters, digits, hyphens and dots, with a letter or digit at both ends and beside each dot");
+            return Optional.of(
+                    "the name '" + volume
+                            + "' must have 3 to 63 lower case letters, digits, hyphens and dots, with a letter or digit at both ends and beside each dot");
         }
         if (resource == null) {
-            return Optional.of("the cluster keeps the data of a deleted volume " + volume).filter(any -> present.storedNames.contains(volume));
+            return Optional.of("the cluster keeps the data of a deleted volume " + volume)
+                    .filter(any -> present.storedNames.contains(volume));
         }
         String from = CustomResources.annotations(resource).get(VolumeMarks.IMPORTED_FROM);
         boolean isFromHere = origin(task, bucket).equals(from);
-        boolean isOpened = isFromHere && task.getStatus() != null && task.getStatus().verificationTime() != null;
+        boolean isOpened =
+                isFromHere && task.getStatus() != null && task.getStatus().verificationTime() != null;
         if (resource.unreadable().isPresent() || resource.isMarkedForDeletion() || !(isFilled(resource) || isOpened)) {
             return Optional.of("a volume " + volume + " exists already");
         }
@@ -166,21 +193,31 @@ final class ImportPlan {
         for (Volume volume : volumes) {
             if (isFilled(volume) && !volume.isMarkedForDeletion() && !planned.contains(nameOf(volume))) {
                 orphans.add(volume);
-                add("volume:" + nameOf(volume), "its bucket was deleted, skipped or renamed since it was copied; delete the volume, or skip this to keep it as it is");
+                add(
+                        "volume:" + nameOf(volume),
+                        "its bucket was deleted, skipped or renamed since it was copied; delete the volume, or skip this to keep it as it is");
             }
         }
     }
 
     private void planUsers(SourceSurvey source, ClusterContents present, UserImportRules rules) {
         if (!source.getMinio()) {
-            notes.add("Only the users of a MinIO are imported. Give each application its key with `moorage user create --import-key`.");
+            notes.add(
+                    "Only the users of a MinIO are imported. Give each application its key with `moorage user create --import-key`.");
         } else if (skips.covers(Skips.ALL_USERS)) {
             add(Skips.ALL_USERS, "all users are left out");
         } else if (!source.getUsersRefusal().isEmpty()) {
-            add(Skips.ALL_USERS, "the users cannot be read: " + source.getUsersRefusal() + "; use the key of MinIO's administrator. Skipping leaves out all users");
+            add(
+                    Skips.ALL_USERS,
+                    "the users cannot be read: " + source.getUsersRefusal()
+                            + "; use the key of MinIO's administrator. Skipping leaves out all users");
         } else {
             try {
-                UserDestination destination = new UserDestination(task.getSpec().clusterRef(), renames.ofBuckets(), foreignVolumes(present), source.getAccessKeyId());
+                UserDestination destination = new UserDestination(
+                        task.getSpec().clusterRef(),
+                        renames.ofBuckets(),
+                        foreignVolumes(present),
+                        source.getAccessKeyId());
                 addUsers(rules.translate(source.getUsers().toByteArray(), destination), present);
             } catch (IOException e) {
                 add(Skips.ALL_USERS, "the users cannot be read: " + Reasons.of(e) + ". Skipping leaves out all users");
@@ -205,19 +242,25 @@ final class ImportPlan {
     private void addUsers(ImportedUsers translated, ClusterContents present) {
         Map<String, String> holders = new HashMap<>();
         for (StorageUser user : present.users) {
-            if (user.getStatus() != null && user.getSpec().clusterRef().equals(task.getSpec().clusterRef()) && UserImporter.keyOf(task, user).isEmpty()) {
+            if (user.getStatus() != null
+                    && user.getSpec().clusterRef().equals(task.getSpec().clusterRef())
+                    && UserImporter.keyOf(task, user).isEmpty()) {
                 holders.put(user.getStatus().currentKeyId(), nameOf(user));
                 user.getStatus().formerKeys().forEach(former -> holders.put(former.accessKeyId(), nameOf(user)));
             }
         }
         translated.obstacles().stream()
-                .filter(obstacle -> !obstacle.id().startsWith("rights:") || !skips.covers(obstacle.id().replaceFirst("rights", "user")))
+                .filter(obstacle -> !obstacle.id().startsWith("rights:")
+                        || !skips.covers(obstacle.id().replaceFirst("rights", "user")))
                 .forEach(this::add);
         notes.addAll(translated.notes());
         for (ImportedUser user : translated.users()) {
             String id = "user:" + user.accessKeyId();
             if (holders.containsKey(user.accessKeyId())) {
-                add(id, "the user " + holders.get(user.accessKeyId()) + " has this access key already; delete that user, or skip the key");
+                add(
+                        id,
+                        "the user " + holders.get(user.accessKeyId())
+                                + " has this access key already; delete that user, or skip the key");
             } else if (skips.covers(id)) {
                 add(id, "the key is left out");
             } else {

@@ -58,7 +58,8 @@ import org.jspecify.annotations.NullMarked;
 @GradualRetry(maxAttempts = -1, initialInterval = 1000, intervalMultiplier = 2, maxInterval = 60_000)
 public final class ImportReconciler implements Reconciler<Import> {
     private static final Set<Reason> REACHED = Set.of(Reason.PLANNED, Reason.CAUGHT_UP, Reason.COMPLETE);
-    private static final Set<Reason> STALLED = Set.of(Reason.BLOCKED, Reason.SOURCE_CHANGING, Reason.INCOMPLETE, Reason.REFUSED);
+    private static final Set<Reason> STALLED =
+            Set.of(Reason.BLOCKED, Reason.SOURCE_CHANGING, Reason.INCOMPLETE, Reason.REFUSED);
     private static final Set<Reason> ENDS = Set.of(Reason.COMPLETE, Reason.INCOMPLETE, Reason.REFUSED);
 
     /** Most steps end within seconds, and applications may be stopped meanwhile. */
@@ -80,11 +81,22 @@ public final class ImportReconciler implements Reconciler<Import> {
     private final InstantSource clock;
 
     /** By the UID of the Import. */
-    private final Cache<String, Running> running = Caffeine.newBuilder().expireAfterAccess(Duration.ofHours(1)).build();
+    private final Cache<String, Running> running =
+            Caffeine.newBuilder().expireAfterAccess(Duration.ofHours(1)).build();
 
-    public ImportReconciler(KubernetesClient kubernetes, ClusterClients clients, Movers movers, StoredVolumes stored, EventRecorder events, InstantSource clock) {
+    public ImportReconciler(
+            KubernetesClient kubernetes,
+            ClusterClients clients,
+            Movers movers,
+            StoredVolumes stored,
+            EventRecorder events,
+            InstantSource clock) {
         this.services = new ImportServices(
-                kubernetes, clients, movers, stored, Suppliers.memoize(() -> new ImportRules(load(BucketImportRules.class), load(UserImportRules.class))));
+                kubernetes,
+                clients,
+                movers,
+                stored,
+                Suppliers.memoize(() -> new ImportRules(load(BucketImportRules.class), load(UserImportRules.class))));
         this.events = events;
         this.clock = clock;
     }
@@ -92,7 +104,8 @@ public final class ImportReconciler implements Reconciler<Import> {
     private static <T> T load(Class<T> service) {
         return ServiceLoader.load(service, ImportReconciler.class.getClassLoader())
                 .findFirst()
-                .orElseThrow(() -> new IllegalStateException("imports need the API server's library beside the operator's"));
+                .orElseThrow(
+                        () -> new IllegalStateException("imports need the API server's library beside the operator's"));
     }
 
     @Override
@@ -102,8 +115,14 @@ public final class ImportReconciler implements Reconciler<Import> {
             Origin.record(cached, services.kubernetes(), events);
         }
         // The cache may lack the last status, and no pass may begin after the verification.
-        Import task = context.isPrimaryResourceDeleted() || rests(cached) ? null : services.kubernetes().resource(cached).get();
-        if (task == null || !uid.equals(task.getMetadata().getUid()) || task.isMarkedForDeletion() || CustomResources.isPaused(task) || rests(task)) {
+        Import task = context.isPrimaryResourceDeleted() || rests(cached)
+                ? null
+                : services.kubernetes().resource(cached).get();
+        if (task == null
+                || !uid.equals(task.getMetadata().getUid())
+                || task.isMarkedForDeletion()
+                || CustomResources.isPaused(task)
+                || rests(task)) {
             ImportSteps.cancel(services.movers(), cached);
             running.invalidate(uid);
             return UpdateControl.noUpdate();
@@ -118,7 +137,9 @@ public final class ImportReconciler implements Reconciler<Import> {
             present = new Running(new ImportSteps(services, generation), clock.instant());
             running.put(uid, present);
         }
-        ImportStatusBuilder status = task.getStatus() == null ? ImportStatusBuilder.builder() : ImportStatusBuilder.builder(task.getStatus());
+        ImportStatusBuilder status = task.getStatus() == null
+                ? ImportStatusBuilder.builder()
+                : ImportStatusBuilder.builder(task.getStatus());
         if (!Objects.equals(status.observedGeneration(), generation)) {
             status.obstacles(List.of()).obstacleCount(null);
         }
@@ -132,7 +153,9 @@ public final class ImportReconciler implements Reconciler<Import> {
         if (status == null || status.completionTime() != null) {
             return status != null;
         }
-        Reason reason = StatusConditions.find(status.conditions(), Moorage.READY).map(ready -> Reason.of(ready.getReason())).orElse(Reason.UNKNOWN);
+        Reason reason = StatusConditions.find(status.conditions(), Moorage.READY)
+                .map(ready -> Reason.of(ready.getReason()))
+                .orElse(Reason.UNKNOWN);
         return Objects.equals(status.observedGeneration(), task.getMetadata().getGeneration())
                 && status.verificationTime() == null
                 && task.getSpec().stage() != ImportStage.COPY
@@ -143,12 +166,19 @@ public final class ImportReconciler implements Reconciler<Import> {
         if (Origin.isRestored(task)) {
             return new Explanation(
                     Reason.REFUSED,
-                    "it is a copy of an earlier Import, whose source may be out of date. To continue that one, create it without the annotation " + Origin.ANNOTATION);
+                    "it is a copy of an earlier Import, whose source may be out of date. To continue that one, create it without the annotation "
+                            + Origin.ANNOTATION);
         }
         String name = task.getSpec().clusterRef().name();
-        StorageCluster cluster = services.kubernetes().resources(StorageCluster.class).inNamespace(task.getMetadata().getNamespace()).withName(name).get();
+        StorageCluster cluster = services.kubernetes()
+                .resources(StorageCluster.class)
+                .inNamespace(task.getMetadata().getNamespace())
+                .withName(name)
+                .get();
         if (cluster == null) {
-            return new Explanation(Reason.CLUSTER_NOT_FOUND, "StorageCluster " + name + " does not exist; create it, or correct spec.clusterRef");
+            return new Explanation(
+                    Reason.CLUSTER_NOT_FOUND,
+                    "StorageCluster " + name + " does not exist; create it, or correct spec.clusterRef");
         }
         if (CustomResources.isPaused(cluster)) {
             ImportSteps.cancel(services.movers(), task);
@@ -173,7 +203,10 @@ public final class ImportReconciler implements Reconciler<Import> {
 
     private Duration pause(Reason reason, Instant since, ImportStatusBuilder status) {
         return switch (reason) {
-            case COPYING -> status.verificationTime() != null || clock.instant().isBefore(since.plus(QUICK_POLL_PERIOD)) ? QUICK_POLL : POLL;
+            case COPYING ->
+                status.verificationTime() != null || clock.instant().isBefore(since.plus(QUICK_POLL_PERIOD))
+                        ? QUICK_POLL
+                        : POLL;
             case CAUGHT_UP -> ROUTINE;
             case BLOCKED -> BLOCKED_RETRY;
             default -> RETRY;
@@ -194,7 +227,9 @@ public final class ImportReconciler implements Reconciler<Import> {
                         .list())
                 .build();
         Optional<ImportStatus> former = Optional.ofNullable(task.getStatus());
-        if (StatusConditions.findChanged(former.map(ImportStatus::conditions).orElse(List.of()), next.conditions(), Moorage.READY).isPresent()) {
+        if (StatusConditions.findChanged(
+                        former.map(ImportStatus::conditions).orElse(List.of()), next.conditions(), Moorage.READY)
+                .isPresent()) {
             if (REACHED.contains(reason)) {
                 events.normal(task, reason, state.message());
             } else if (STALLED.contains(reason) || reason == Reason.COPY_FAILED) {

@@ -27,12 +27,22 @@ final class ImportReport {
                 .obstacleCount(plan.blocking().size() + pass.getBlocking().getCount())
                 .skipped(first(plan.skipped(), pass.getSkipped()))
                 .skippedCount(plan.skipped().size() + pass.getSkipped().getCount())
-                .notes(plan.notes().stream().distinct().limit(MAX_LISTED).map(ImportReport::shorten).toList())
-                .volumes(plan.buckets().stream().filter(PlannedBucket::isPlaced).map(PlannedBucket::volume).limit(MAX_VOLUMES).toList());
+                .notes(plan.notes().stream()
+                        .distinct()
+                        .limit(MAX_LISTED)
+                        .map(ImportReport::shorten)
+                        .toList())
+                .volumes(plan.buckets().stream()
+                        .filter(PlannedBucket::isPlaced)
+                        .map(PlannedBucket::volume)
+                        .limit(MAX_VOLUMES)
+                        .toList());
     }
 
     private static List<ImportObstacle> first(List<ImportObstacle> ofPlan, ImportPass.Obstacles ofPass) {
-        return Stream.concat(ofPlan.stream(), ofPass.getFirstList().stream().map(each -> new ImportObstacle(each.getId(), each.getReason())))
+        return Stream.concat(
+                        ofPlan.stream(),
+                        ofPass.getFirstList().stream().map(each -> new ImportObstacle(each.getId(), each.getReason())))
                 .limit(MAX_LISTED)
                 .map(each -> new ImportObstacle(shorten(each.id()), shorten(each.reason())))
                 .toList();
@@ -45,16 +55,25 @@ final class ImportReport {
     /** @param pass over all buckets of the plan */
     static void setContents(ImportStatusBuilder status, ImportPlan plan, ImportPass pass) {
         status.contents(new ImportContents(
-                plan.buckets().size(), pass.getObjects(), pass.getVersions(), pass.getBytes(), plan.users().size(), pass.getExpiringVersions(), pass.getExpiringBytes()));
+                plan.buckets().size(),
+                pass.getObjects(),
+                pass.getVersions(),
+                pass.getBytes(),
+                plan.users().size(),
+                pass.getExpiringVersions(),
+                pass.getExpiringBytes()));
     }
 
     /** Returns a phrase such as "2 buckets with 10 objects (12 versions, 1.0 MiB), and 3 users". */
     static String describeContents(ImportStatusBuilder status) {
-        ImportContents contents = Objects.requireNonNullElse(status.contents(), new ImportContents(0, 0, 0, 0, 0, 0, 0));
+        ImportContents contents =
+                Objects.requireNonNullElse(status.contents(), new ImportContents(0, 0, 0, 0, 0, 0, 0));
         long skipped = Objects.requireNonNullElse(status.skippedCount(), 0L);
-        return Plurals.count(contents.buckets(), "bucket") + " with " + Plurals.count(contents.objects(), "object") + " ("
+        return Plurals.count(contents.buckets(), "bucket") + " with " + Plurals.count(contents.objects(), "object")
+                + " ("
                 + Plurals.count(contents.versions(), "version") + ", " + ByteSize.format(contents.bytes()) + ") and "
-                + Plurals.count(contents.users(), "user") + (skipped == 0 ? "" : ", except for " + skipped + " skipped");
+                + Plurals.count(contents.users(), "user")
+                + (skipped == 0 ? "" : ", except for " + skipped + " skipped");
     }
 
     /** Names the first obstacle, and counts the others. */

@@ -68,7 +68,12 @@ final class ImportSteps {
     private static final int FAILURES_SHOWN = 5;
 
     /** What all imports use. */
-    record ImportServices(KubernetesClient kubernetes, ClusterClients clients, Movers movers, StoredVolumes stored, Supplier<ImportRules> rules) {}
+    record ImportServices(
+            KubernetesClient kubernetes,
+            ClusterClients clients,
+            Movers movers,
+            StoredVolumes stored,
+            Supplier<ImportRules> rules) {}
 
     /** Ends a round that cannot get further now. */
     private static final class Pending extends Exception {
@@ -128,7 +133,8 @@ final class ImportSteps {
     }
 
     /** Returns the former survey while a newer one is read. */
-    private SourceSurvey survey(Import task, StorageCluster cluster, boolean isVerified, Instant now) throws IOException, Pending {
+    private SourceSurvey survey(Import task, StorageCluster cluster, boolean isVerified, Instant now)
+            throws IOException, Pending {
         if (survey != null && (isVerified || surveyedAt.plus(SURVEY_LIFETIME).isAfter(now))) {
             return survey;
         }
@@ -146,15 +152,19 @@ final class ImportSteps {
         return survey;
     }
 
-    private JobStatus want(Import task, StorageCluster cluster, ImportWork.Builder work, long expectedBytes) throws IOException {
+    private JobStatus want(Import task, StorageCluster cluster, ImportWork.Builder work, long expectedBytes)
+            throws IOException {
         work.addAllSkip(task.getSpec().skip())
                 .setAllowsMassDeletion(task.getSpec().allowMassDeletion())
                 .setFence(ImportFences.of(task.getMetadata().getName()));
-        String revision = generation + "-" + Hashing.sha256().hashBytes(work.build().toByteArray());
+        String revision =
+                generation + "-" + Hashing.sha256().hashBytes(work.build().toByteArray());
         return services.movers.want(task, jobId(task, work.getStep() == ImportStep.IMPORT_STEP_READ), revision, () -> {
             work.setRevision(revision)
                     .setExpectedBytes(expectedBytes)
-                    .setSource(services.movers.credentials().source(cluster, task.getSpec().source()));
+                    .setSource(services.movers
+                            .credentials()
+                            .source(cluster, task.getSpec().source()));
             return new Movers.JobRequest(cluster, JobSpec.newBuilder().setImporting(work));
         });
     }
@@ -170,39 +180,61 @@ final class ImportSteps {
         if (job.getState() == JobState.JOB_STATE_QUEUED && job.getStartedMs() < now.toEpochMilli() - 1000) {
             return new Pending(Reason.COPYING, "the import is queued; `moorage jobs` lists the jobs before it");
         }
-        return new Pending(Reason.COPYING, job.getWhat() + (job.getDoneBytes() == 0 ? "" : ": " + JobText.progress(job)));
+        return new Pending(
+                Reason.COPYING, job.getWhat() + (job.getDoneBytes() == 0 ? "" : ": " + JobText.progress(job)));
     }
 
-    private ImportPlan plan(Import task, StorageCluster cluster, SourceSurvey source, List<StorageUser> users) throws Pending {
+    private ImportPlan plan(Import task, StorageCluster cluster, SourceSurvey source, List<StorageUser> users)
+            throws Pending {
         Renames renames = new Renames(task.getSpec().rename());
-        List<String> names = source.getBucketsList().stream().map(SourceSurvey.Bucket::getName).toList();
+        List<String> names = source.getBucketsList().stream()
+                .map(SourceSurvey.Bucket::getName)
+                .toList();
         Optional<String> mistake = renames.findMistake(Set.copyOf(names));
         if (mistake.isPresent()) {
             throw new Pending(Reason.BLOCKED, mistake.get());
         }
         Map<String, String> newNames = renames.ofBuckets();
         // The storage nodes come first. A Volume that is created between the two lists must not pass for a deleted one.
-        Set<String> stored = services.stored
-                .current(cluster, names.stream().map(name -> newNames.getOrDefault(name, name)).toList())
+        Set<String> stored = services
+                .stored
+                .current(
+                        cluster,
+                        names.stream()
+                                .map(name -> newNames.getOrDefault(name, name))
+                                .toList())
                 .orElseThrow(() -> new Pending(Reason.COPYING, "it waits until the storage nodes list their volumes"))
                 .stream()
                 .map(StoredVolume::name)
                 .collect(Collectors.toSet());
-        List<Volume> volumes = services.kubernetes.resources(Volume.class).inNamespace(task.getMetadata().getNamespace()).list().getItems();
+        List<Volume> volumes = services.kubernetes
+                .resources(Volume.class)
+                .inNamespace(task.getMetadata().getNamespace())
+                .list()
+                .getItems();
         return new ImportPlan(task, source, new ClusterContents(cluster, volumes, stored, users), services.rules.get());
     }
 
     private List<StorageUser> users(Import task) {
-        return services.kubernetes.resources(StorageUser.class).inNamespace(task.getMetadata().getNamespace()).list().getItems();
+        return services.kubernetes
+                .resources(StorageUser.class)
+                .inNamespace(task.getMetadata().getNamespace())
+                .list()
+                .getItems();
     }
 
-    private Prepared prepare(Import task, StorageCluster cluster, SourceSurvey source, ImportStatusBuilder status, Instant now) throws IOException, Pending {
+    private Prepared prepare(
+            Import task, StorageCluster cluster, SourceSurvey source, ImportStatusBuilder status, Instant now)
+            throws IOException, Pending {
         ImportPlan plan = listedPlan != null ? listedPlan : plan(task, cluster, source, users(task));
         boolean onlyPlans = task.getSpec().stage() == ImportStage.PLAN;
-        List<PlannedBucket> unlisted = plan.buckets().stream().filter(bucket -> onlyPlans || bucket.resource() == null).toList();
+        List<PlannedBucket> unlisted = plan.buckets().stream()
+                .filter(bucket -> onlyPlans || bucket.resource() == null)
+                .toList();
         if (onlyPlans || !unlisted.isEmpty() || !plan.blocking().isEmpty()) {
             listedPlan = plan;
-            ImportPass pass = unlisted.isEmpty() ? ImportPass.getDefaultInstance() : list(task, cluster, source, unlisted, now);
+            ImportPass pass =
+                    unlisted.isEmpty() ? ImportPass.getDefaultInstance() : list(task, cluster, source, unlisted, now);
             listedPlan = null;
             services.movers.cancel(task, jobId(task, false));
             ImportReport.setObstacles(status, plan, withSpace(pass, task, cluster, unlisted));
@@ -213,7 +245,8 @@ final class ImportSteps {
                 throw new Pending(Reason.BLOCKED, ImportReport.describeObstacles(status));
             }
             if (onlyPlans) {
-                throw new Pending(Reason.PLANNED, "the source has " + ImportReport.describeContents(status) + ", and they fit");
+                throw new Pending(
+                        Reason.PLANNED, "the source has " + ImportReport.describeContents(status) + ", and they fit");
             }
         }
         VolumeImporter volumes = importer(task, cluster);
@@ -221,13 +254,16 @@ final class ImportSteps {
         return new Prepared(
                 plan,
                 plan.buckets().stream()
-                        .map(bucket -> describe(bucket).setVolume(Movers.volume(volumes.locate(Objects.requireNonNull(bucket.resource())))).build())
+                        .map(bucket -> describe(bucket)
+                                .setVolume(Movers.volume(volumes.locate(Objects.requireNonNull(bucket.resource()))))
+                                .build())
                         .toList(),
                 now);
     }
 
     private VolumeImporter importer(Import task, StorageCluster cluster) {
-        return new VolumeImporter(services.kubernetes, services.clients.get(cluster, services.kubernetes), cluster, task);
+        return new VolumeImporter(
+                services.kubernetes, services.clients.get(cluster, services.kubernetes), cluster, task);
     }
 
     private static void awaitAll(List<Optional<String>> waits) throws Pending {
@@ -237,8 +273,11 @@ final class ImportSteps {
         }
     }
 
-    private ImportPass list(Import task, StorageCluster cluster, SourceSurvey source, List<PlannedBucket> buckets, Instant now) throws IOException, Pending {
-        ImportWork.Builder work = ImportWork.newBuilder().setStep(ImportStep.IMPORT_STEP_PLAN).setMinio(source.getMinio());
+    private ImportPass list(
+            Import task, StorageCluster cluster, SourceSurvey source, List<PlannedBucket> buckets, Instant now)
+            throws IOException, Pending {
+        ImportWork.Builder work =
+                ImportWork.newBuilder().setStep(ImportStep.IMPORT_STEP_PLAN).setMinio(source.getMinio());
         buckets.forEach(bucket -> work.addBuckets(describe(bucket)));
         JobStatus job = want(task, cluster, work, 0);
         if (job.getState() != JobState.JOB_STATE_DONE) {
@@ -258,30 +297,52 @@ final class ImportSteps {
     }
 
     /** Adds an obstacle if the buckets that have no volume yet do not fit on the disks. */
-    private static ImportPass withSpace(ImportPass pass, Import task, StorageCluster cluster, List<PlannedBucket> buckets) {
-        int replicas = buckets.stream().mapToInt(bucket -> bucket.settings().finished().replicas()).max().orElse(1);
-        long freeBytes = cluster.getStatus().nodes().stream().map(NodeStatus::freeBytes).filter(Objects::nonNull).mapToLong(Long::longValue).sum();
+    private static ImportPass withSpace(
+            ImportPass pass, Import task, StorageCluster cluster, List<PlannedBucket> buckets) {
+        int replicas = buckets.stream()
+                .mapToInt(bucket -> bucket.settings().finished().replicas())
+                .max()
+                .orElse(1);
+        long freeBytes = cluster.getStatus().nodes().stream()
+                .map(NodeStatus::freeBytes)
+                .filter(Objects::nonNull)
+                .mapToLong(Long::longValue)
+                .sum();
         if (pass.getBytes() <= freeBytes / replicas || buckets.stream().anyMatch(bucket -> bucket.resource() != null)) {
             return pass;
         }
         String id = "space:" + cluster.getMetadata().getName();
         ImportPass.Builder more = pass.toBuilder();
-        ImportPass.Obstacles.Builder obstacles = new Skips(task.getSpec().skip()).covers(id) ? more.getSkippedBuilder() : more.getBlockingBuilder();
-        obstacles.setCount(obstacles.getCount() + 1)
+        ImportPass.Obstacles.Builder obstacles =
+                new Skips(task.getSpec().skip()).covers(id) ? more.getSkippedBuilder() : more.getBlockingBuilder();
+        obstacles
+                .setCount(obstacles.getCount() + 1)
                 .addFirstBuilder(0)
                 .setId(id)
-                .setReason(ByteSize.format(pass.getBytes()) + " with " + Plurals.count(replicas, "replica") + " do not fit into the " + ByteSize.format(freeBytes)
+                .setReason(ByteSize.format(pass.getBytes()) + " with " + Plurals.count(replicas, "replica")
+                        + " do not fit into the " + ByteSize.format(freeBytes)
                         + " that are free; add disks, or skip this if the data compresses well");
         return more.build();
     }
 
-    private Explanation copy(Import task, StorageCluster cluster, SourceSurvey source, Prepared ready, ImportStatusBuilder status, Instant now) throws IOException, Pending {
+    private Explanation copy(
+            Import task,
+            StorageCluster cluster,
+            SourceSurvey source,
+            Prepared ready,
+            ImportStatusBuilder status,
+            Instant now)
+            throws IOException, Pending {
         boolean finishes = task.getSpec().stage() == ImportStage.FINISH;
         ImportWork.Builder work = ImportWork.newBuilder()
                 .setStep(finishes ? ImportStep.IMPORT_STEP_FINISH : ImportStep.IMPORT_STEP_COPY)
                 .setMinio(source.getMinio())
                 .addAllBuckets(ready.buckets);
-        JobStatus job = want(task, cluster, work, status.contents() == null ? 0 : status.contents().bytes());
+        JobStatus job = want(
+                task,
+                cluster,
+                work,
+                status.contents() == null ? 0 : status.contents().bytes());
         ImportResult result = job.getImporting();
         ImportReport.setObstacles(status, ready.plan, result.getPass());
         if (result.hasPass()) {
@@ -295,32 +356,47 @@ final class ImportSteps {
         }
         String changes = "the last pass found " + Plurals.count(result.getPass().getChanges(), "change");
         if (!finishes) {
-            return new Explanation(Reason.CAUGHT_UP, "copied " + ImportReport.describeContents(status) + "; " + changes);
+            return new Explanation(
+                    Reason.CAUGHT_UP, "copied " + ImportReport.describeContents(status) + "; " + changes);
         }
         if (!result.getVerified()) {
-            return new Explanation(Reason.SOURCE_CHANGING, changes + " again; stop all applications that write to the source, and finish again");
+            return new Explanation(
+                    Reason.SOURCE_CHANGING,
+                    changes + " again; stop all applications that write to the source, and finish again");
         }
         status.verificationTime(now.truncatedTo(ChronoUnit.SECONDS).toString());
         return new Explanation(Reason.COPYING, "the volumes are equal to the buckets, and are being opened");
     }
 
-    private Explanation activate(Import task, StorageCluster cluster, SourceSurvey source, ImportStatusBuilder status) throws Pending {
+    private Explanation activate(Import task, StorageCluster cluster, SourceSurvey source, ImportStatusBuilder status)
+            throws Pending {
         services.movers.cancel(task, jobId(task, false));
         List<StorageUser> users = users(task);
         ImportPlan plan = plan(task, cluster, source, users);
         VolumeImporter volumes = importer(task, cluster);
         awaitAll(plan.buckets().stream()
                 .map(bucket -> Optional.ofNullable(bucket.resource())
-                        .flatMap(volume -> volumes.open(volume, bucket.settings().finished(), bucket.settings().annotations())))
+                        .flatMap(volume -> volumes.open(
+                                volume,
+                                bucket.settings().finished(),
+                                bucket.settings().annotations())))
                 .toList());
-        awaitAll(plan.orphans().stream().map(volume -> volumes.open(volume, volume.getSpec(), Map.of())).toList());
+        awaitAll(plan.orphans().stream()
+                .map(volume -> volumes.open(volume, volume.getSpec(), Map.of()))
+                .toList());
         awaitAll(List.of(new UserImporter(services.kubernetes, task).create(plan.users(), users)));
-        // The settings are read again after a restart, and the source or the cluster may have changed since the verification.
+        // The settings are read again after a restart, and the source or the cluster may have changed since the
+        // verification.
         Optional<String> lack = plan.blocking().stream()
                 .map(obstacle -> obstacle.id() + ": " + obstacle.reason())
                 .findFirst()
-                .or(() -> plan.buckets().stream().filter(bucket -> bucket.resource() == null).map(bucket -> "bucket " + bucket.name() + " has no volume").findFirst());
-        return lack.map(what -> new Explanation(Reason.INCOMPLETE, "the volumes are open, but something has changed since the last pass: " + what))
+                .or(() -> plan.buckets().stream()
+                        .filter(bucket -> bucket.resource() == null)
+                        .map(bucket -> "bucket " + bucket.name() + " has no volume")
+                        .findFirst());
+        return lack.map(what -> new Explanation(
+                        Reason.INCOMPLETE,
+                        "the volumes are open, but something has changed since the last pass: " + what))
                 .orElseGet(() -> new Explanation(Reason.COMPLETE, "imported " + ImportReport.describeContents(status)));
     }
 }

@@ -15,7 +15,9 @@ record Renames(List<ImportRename> all) {
     /** Returns the new names of buckets by their names in the source. */
     Map<String, String> ofBuckets() {
         Map<String, String> names = new TreeMap<>();
-        all.stream().filter(rename -> !rename.from().contains("/")).forEach(rename -> names.put(rename.from(), rename.to()));
+        all.stream()
+                .filter(rename -> !rename.from().contains("/"))
+                .forEach(rename -> names.put(rename.from(), rename.to()));
         return names;
     }
 
@@ -50,12 +52,15 @@ record Renames(List<ImportRename> all) {
             if (!rename.from().contains("/")) {
                 continue;
             }
-            if (!bucketOf(rename.from()).equals(bucketOf(rename.to())) || prefixOf(rename.from()).isEmpty() || prefixOf(rename.to()).isEmpty()) {
+            if (!bucketOf(rename.from()).equals(bucketOf(rename.to()))
+                    || prefixOf(rename.from()).isEmpty()
+                    || prefixOf(rename.to()).isEmpty()) {
                 return Optional.of(named + "must have the same bucket on both sides, each with a prefix");
             }
             for (String path : List.of(rename.from(), rename.to())) {
                 if (paths.stream().anyMatch(other -> other.startsWith(path) || path.startsWith(other))) {
-                    return Optional.of(named + "overlaps itself or another rename; choose prefixes of which none begins with another");
+                    return Optional.of(named
+                            + "overlaps itself or another rename; choose prefixes of which none begins with another");
                 }
                 paths.add(path);
             }

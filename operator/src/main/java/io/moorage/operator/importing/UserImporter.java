@@ -67,7 +67,8 @@ record UserImporter(KubernetesClient kubernetes, Import task) {
         String name = chooseName(user.accessKeyId(), taken);
         taken.add(name);
         if (secret(name + SECRET_SUFFIX).get() == null) {
-            kubernetes.resource(new SecretBuilder()
+            kubernetes
+                    .resource(new SecretBuilder()
                             .withMetadata(metadata(name + SECRET_SUFFIX, user.accessKeyId()))
                             .addToData(ImportedKeys.ID, base64(user.accessKeyId()))
                             .addToData(ImportedKeys.SECRET, base64(user.secretAccessKey()))
@@ -76,7 +77,9 @@ record UserImporter(KubernetesClient kubernetes, Import task) {
         }
         StorageUser resource = new StorageUser();
         resource.setMetadata(metadata(name, user.accessKeyId()));
-        resource.setSpec(StorageUserSpecBuilder.builder(user.spec()).importKeyFrom(new Reference(name + SECRET_SUFFIX)).build());
+        resource.setSpec(StorageUserSpecBuilder.builder(user.spec())
+                .importKeyFrom(new Reference(name + SECRET_SUFFIX))
+                .build());
         kubernetes.resource(resource).create();
         return Optional.of("user " + name + " is being created");
     }
@@ -85,10 +88,14 @@ record UserImporter(KubernetesClient kubernetes, Import task) {
     private String chooseName(String key, Set<String> taken) {
         String plain = Ascii.toLowerCase(key).replaceAll("[^a-z0-9]+", "-").replaceAll("^-|-$", "");
         for (int attempt = plain.isEmpty() ? 1 : 0; ; attempt++) {
-            String name = attempt == 0 ? plain : (plain.isEmpty() ? "key" : plain) + "-" + DerivedNames.hash(key + " " + attempt).substring(0, 6);
+            String name = attempt == 0
+                    ? plain
+                    : (plain.isEmpty() ? "key" : plain) + "-"
+                            + DerivedNames.hash(key + " " + attempt).substring(0, 6);
             if (!taken.contains(name) && secret(name).get() == null) {
                 Secret begun = secret(name + SECRET_SUFFIX).get();
-                if (begun == null || mark(key).equals(CustomResources.annotations(begun).get(IMPORTED_KEY))) {
+                if (begun == null
+                        || mark(key).equals(CustomResources.annotations(begun).get(IMPORTED_KEY))) {
                     return name;
                 }
             }
@@ -99,8 +106,11 @@ record UserImporter(KubernetesClient kubernetes, Import task) {
         if (user.getSpec().importKeyFrom() == null) {
             return Optional.empty();
         }
-        var ready = StatusConditions.find(user.getStatus() == null ? List.of() : user.getStatus().conditions(), Moorage.READY);
-        if (ready.filter(condition -> "True".equals(condition.getStatus()) || Reason.of(condition.getReason()) == Reason.SUSPENDED).isEmpty()) {
+        var ready = StatusConditions.find(
+                user.getStatus() == null ? List.of() : user.getStatus().conditions(), Moorage.READY);
+        if (ready.filter(condition ->
+                        "True".equals(condition.getStatus()) || Reason.of(condition.getReason()) == Reason.SUSPENDED)
+                .isEmpty()) {
             return Optional.of("user " + user.getMetadata().getName() + " is not ready"
                     + ready.map(condition -> ": " + condition.getMessage()).orElse(""));
         }
@@ -110,7 +120,10 @@ record UserImporter(KubernetesClient kubernetes, Import task) {
     }
 
     private Resource<Secret> secret(String name) {
-        return kubernetes.secrets().inNamespace(task.getMetadata().getNamespace()).withName(name);
+        return kubernetes
+                .secrets()
+                .inNamespace(task.getMetadata().getNamespace())
+                .withName(name);
     }
 
     private ObjectMeta metadata(String name, String key) {

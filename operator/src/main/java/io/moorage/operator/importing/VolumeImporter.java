@@ -55,7 +55,8 @@ record VolumeImporter(KubernetesClient kubernetes, MoorageClient client, Storage
                 .size(present.getSpec().size())
                 .maxEntries(present.getSpec().maxEntries())
                 .build();
-        if (!wanted.equals(present.getSpec()) || !CustomResources.annotations(present).containsKey(VolumeMarks.IMPORTED_FROM)) {
+        if (!wanted.equals(present.getSpec())
+                || !CustomResources.annotations(present).containsKey(VolumeMarks.IMPORTED_FROM)) {
             Map<String, String> annotations = new HashMap<>(CustomResources.annotations(present));
             annotations.put(VolumeMarks.IMPORTED_FROM, origin);
             return update(present, wanted, annotations);
@@ -71,7 +72,8 @@ record VolumeImporter(KubernetesClient kubernetes, MoorageClient client, Storage
         Map<String, String> annotations = new HashMap<>(CustomResources.annotations(present));
         annotations.remove(VolumeMarks.IMPORT);
         if (!marks.isEmpty()) {
-            annotations.putAll(NotificationHandover.withStart(marks, present.getMetadata().getUid(), client, locate(present)));
+            annotations.putAll(
+                    NotificationHandover.withStart(marks, present.getMetadata().getUid(), client, locate(present)));
         }
         return update(present, finished, annotations);
     }
@@ -87,7 +89,11 @@ record VolumeImporter(KubernetesClient kubernetes, MoorageClient client, Storage
 
     private Optional<String> awaitFence(Volume volume, long fence) {
         String name = "volume " + volume.getMetadata().getName();
-        if (volume.getStatus() == null || volume.getStatus().volumeId() == null || !Objects.equals(volume.getStatus().observedGeneration(), volume.getMetadata().getGeneration())
+        if (volume.getStatus() == null
+                || volume.getStatus().volumeId() == null
+                || !Objects.equals(
+                        volume.getStatus().observedGeneration(),
+                        volume.getMetadata().getGeneration())
                 || !StatusConditions.isTrue(volume.getStatus().conditions(), Moorage.READY)) {
             return Optional.of(name + " is not ready" + explain(volume, Moorage.READY, "False"));
         }
@@ -97,7 +103,11 @@ record VolumeImporter(KubernetesClient kubernetes, MoorageClient client, Storage
     }
 
     private static String explain(Volume volume, String type, String status) {
-        return StatusConditions.find(volume.getStatus() == null ? List.of() : volume.getStatus().conditions(), type)
+        return StatusConditions.find(
+                        volume.getStatus() == null
+                                ? List.of()
+                                : volume.getStatus().conditions(),
+                        type)
                 .filter(condition -> status.equals(condition.getStatus()))
                 .map(condition -> ": " + condition.getMessage())
                 .orElse("");
@@ -107,7 +117,8 @@ record VolumeImporter(KubernetesClient kubernetes, MoorageClient client, Storage
     VolumeRef locate(Volume volume) {
         return new VolumeRef(
                 volume.getMetadata().getName(),
-                GroupIds.recovered(cluster).current(GroupId.parse(volume.getStatus().group())),
+                GroupIds.recovered(cluster)
+                        .current(GroupId.parse(volume.getStatus().group())),
                 volume.getStatus().volumeId(),
                 Consistency.CONSISTENCY_QUORUM);
     }

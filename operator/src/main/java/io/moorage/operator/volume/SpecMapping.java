@@ -1,6 +1,5 @@
 package io.moorage.operator.volume;
 
-import io.moorage.operator.common.ImportFences;
 import com.google.protobuf.ByteString;
 import io.moorage.crds.DesiredNodes;
 import io.moorage.crds.PromisedSpace;
@@ -12,6 +11,7 @@ import io.moorage.crds.VolumeSpec.CompressionOptions;
 import io.moorage.crds.VolumeSpec.Isolation;
 import io.moorage.operator.common.CustomResources;
 import io.moorage.operator.common.GoDuration;
+import io.moorage.operator.common.ImportFences;
 import io.moorage.operator.common.StoredLabels;
 import io.moorage.protocol.AesGcm;
 import io.moorage.protocol.ByteSize;

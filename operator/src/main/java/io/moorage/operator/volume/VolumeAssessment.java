@@ -105,7 +105,8 @@ record VolumeAssessment(
         Optional<String> obstacle = limits.readOnly(Instant.now())
                 .or(() -> limits.space().filter(space -> space.kind() == FindingKind.VOLUME_FULL))
                 .map(Symptom::message)
-                .or(() -> Optional.of("only its import writes to it").filter(any -> volume.getSpec().getImportFence() != 0))
+                .or(() -> Optional.of("only its import writes to it")
+                        .filter(any -> volume.getSpec().getImportFence() != 0))
                 .or(() -> Optional.of("a disk of its group is full")
                         .filter(any -> group.group().hasFullMember()));
         return "it serves reads"

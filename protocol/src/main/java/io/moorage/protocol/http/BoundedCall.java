@@ -1,12 +1,9 @@
 package io.moorage.protocol.http;
 
-import io.moorage.protocol.http.BoundedClient.OpenReply;
 import com.google.common.io.ByteStreams;
-import java.util.List;
-import java.io.FilterInputStream;
-import org.jspecify.annotations.Nullable;
 import io.moorage.protocol.ByteSize;
 import io.moorage.protocol.errors.Reasons;
+import io.moorage.protocol.http.BoundedClient.OpenReply;
 import io.moorage.protocol.http.BoundedClient.PeerLimitException;
 import io.moorage.protocol.http.BoundedClient.Reply;
 import io.moorage.protocol.http.BoundedRequest.Body;
@@ -16,10 +13,12 @@ import io.moorage.protocol.tasks.Timers;
 import io.moorage.protocol.text.DurationText;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ScheduledFuture;
@@ -43,6 +42,7 @@ import org.apache.hc.core5.http.io.entity.EntityTemplate;
 import org.apache.hc.core5.io.Closer;
 import org.apache.hc.core5.util.Timeout;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 
 /** One request of a {@link BoundedClient}. One thread sends it, once; any thread may abort it. */
 @NullMarked
@@ -188,7 +188,8 @@ public final class BoundedCall {
         try {
             ClassicHttpResponse head = begin();
             HttpEntity entity = head.getEntity();
-            return new Reply(head.getCode(), headers(head), entity == null ? new byte[0] : reader.read(head.getCode(), entity));
+            return new Reply(
+                    head.getCode(), headers(head), entity == null ? new byte[0] : reader.read(head.getCode(), entity));
         } catch (IOException | IllegalStateException e) {
             throw explain(e);
         } finally {

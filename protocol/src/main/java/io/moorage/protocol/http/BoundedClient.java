@@ -1,10 +1,10 @@
 package io.moorage.protocol.http;
 
-import java.io.InputStream;
 import com.google.common.base.Suppliers;
 import io.moorage.protocol.DaemonThreads;
 import io.moorage.protocol.http.BoundedCall.ProxyChoice;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;

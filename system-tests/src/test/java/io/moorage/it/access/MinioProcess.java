@@ -60,16 +60,24 @@ public final class MinioProcess implements AutoCloseable {
         ProcessBuilder builder = new ProcessBuilder(DrawnIam.words(line))
                 .directory(home.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(home.resolve(DrawnIam.words(line).getFirst() + ".log").toFile());
+                .redirectOutput(
+                        home.resolve(DrawnIam.words(line).getFirst() + ".log").toFile());
         builder.environment()
                 .putAll(Map.of(
-                        "HOME", home.toString(),
-                        "MINIO_ROOT_USER", ROOT,
-                        "MINIO_ROOT_PASSWORD", ROOT_SECRET,
-                        "MINIO_KMS_SECRET_KEY", "key:" + Base64.getEncoder().encodeToString(new byte[32]),
-                        "MINIO_UPDATE", "off",
-                        "MINIO_BROWSER", "off",
-                        "MC_HOST_old", "http://" + ROOT + ":" + ROOT_SECRET + "@127.0.0.1:" + port));
+                        "HOME",
+                        home.toString(),
+                        "MINIO_ROOT_USER",
+                        ROOT,
+                        "MINIO_ROOT_PASSWORD",
+                        ROOT_SECRET,
+                        "MINIO_KMS_SECRET_KEY",
+                        "key:" + Base64.getEncoder().encodeToString(new byte[32]),
+                        "MINIO_UPDATE",
+                        "off",
+                        "MINIO_BROWSER",
+                        "off",
+                        "MC_HOST_old",
+                        "http://" + ROOT + ":" + ROOT_SECRET + "@127.0.0.1:" + port));
         return builder.start();
     }
 

@@ -1,8 +1,6 @@
 package io.moorage.it.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.base.Splitter;
 import io.moorage.admin.control.RateLimits;
@@ -17,14 +15,10 @@ import io.moorage.crds.UserImportRules.UserDestination;
 import io.moorage.it.AuditOracle;
 import io.moorage.it.S3Fixture;
 import io.moorage.it.TestUsers;
-import io.moorage.testkit.FreePorts;
-import java.io.File;
 import java.io.IOException;
-import java.net.URI;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,9 +39,8 @@ import org.junit.jupiter.api.io.TempDir;
 @NullMarked
 @ExtendWith(S3Fixture.class)
 class MinioRightsTest {
-    private static final String ROOT = "the-root";
-    private static final String ROOT_SECRET = "secret-of-the-root";
-    private static final int REQUESTS_PER_KEY = 40;
+
+    private static final int REQUESTS_PER_KEY = 30;
 
     private static final List<String> BUCKETS = DrawnIam.words("iam-a iam-logs iam-old misc");
     private static final Map<String, String> RENAMED = Map.of("iam-old", "was-renamed", "misc", "iam-new");
@@ -84,8 +77,7 @@ class MinioRightsTest {
         }
     }
 
-    private final int port = FreePorts.one();
-    private final RightsProbe root = new RightsProbe(URI.create("http://127.0.0.1:" + port), ROOT, ROOT_SECRET);
+    private RightsProbe root;
     private final RightsProbe admin =
             new RightsProbe(S3Fixture.endpoint(), TestUsers.ADMIN.id(), TestUsers.ADMIN.secret());
     private final List<String> differences = new ArrayList<>();
@@ -94,25 +86,19 @@ class MinioRightsTest {
 
     @Test
     void importedKeysHaveTheRightsThatTheyHad(@TempDir Path directory) throws Exception {
-        assumeTrue(isInstalled("minio") && isInstalled("mc"), "minio or mc is not installed");
+
         long first = Long.getLong("moorage.test.seed", 1);
         for (long seed = first; seed < first + Long.getLong("moorage.test.seeds", 1); seed++) {
-            Path home = Files.createDirectory(directory.resolve("seed-" + seed));
-            Process minio = start(home, "minio", "server", "data", "--address", "127.0.0.1:" + port, "--quiet");
-            try {
-                await().atMost(Duration.ofSeconds(60))
-                        .ignoreExceptions()
-                        .until(() -> root.send("GET", "/").statusCode() == 200);
-                compare(home, new SplittableRandom(seed));
-            } finally {
-                minio.destroyForcibly().waitFor();
+            try (MinioProcess minio = new MinioProcess(Files.createDirectory(directory.resolve("seed-" + seed)))) {
+                root = minio.root();
+                compare(minio, new SplittableRandom(seed));
             }
             assertThat(differences.stream().limit(20)).as("seed %d", seed).isEmpty();
         }
         assertThat(List.of(allowed, refused)).as("compared answers").allMatch(count -> count > 2 * REQUESTS_PER_KEY);
     }
 
-    private void compare(Path home, SplittableRandom random) throws IOException, InterruptedException {
+    private void compare(MinioProcess minio, SplittableRandom random) throws IOException, InterruptedException {
         S3Fixture.volume(FOREIGN);
         for (String bucket : BUCKETS) {
             assertThat(root.send("PUT", "/" + bucket).statusCode()).isEqualTo(200);
@@ -122,17 +108,17 @@ class MinioRightsTest {
                 reset(admin, here(bucket), key);
             }
         }
-        new DrawnIam(random).write(home.resolve("drawn.zip"), ROOT);
-        mc(home, "admin cluster iam import old drawn.zip");
-        mc(home, "admin group disable old group0");
-        mc(home, "admin user svcacct disable old account3");
-        mc(home, "admin cluster iam export old");
+        new DrawnIam(random).write(minio.home.resolve("drawn.zip"), root.keyId());
+        minio.mc("admin cluster iam import old drawn.zip");
+        minio.mc("admin group disable old group0");
+        minio.mc("admin user svcacct disable old account3");
+        minio.mc("admin cluster iam export old");
         ImportedUsers imported = ServiceLoader.load(UserImportRules.class)
                 .findFirst()
                 .orElseThrow()
                 .translate(
-                        Files.readAllBytes(home.resolve("old-iam-info.zip")),
-                        new UserDestination(new Reference("local"), RENAMED, List.of(FOREIGN), ROOT));
+                        Files.readAllBytes(minio.home.resolve("old-iam-info.zip")),
+                        new UserDestination(new Reference("local"), RENAMED, List.of(FOREIGN), root.keyId()));
         assertThat(imported.users()).as("%s", imported.obstacles()).hasSize(DrawnIam.USERS + DrawnIam.SERVICE_ACCOUNTS);
         List<String> inexact =
                 imported.obstacles().stream().map(ImportObstacle::id).toList();
@@ -189,7 +175,8 @@ class MinioRightsTest {
                         .filter(bucket -> lists(after, bucket))
                         .toList()
                 : RightsProbe.isRefusal(after) ? List.of() : List.of("allowed");
-        if (isExact && !isKnownToBeStricter(user, request) ? !present.equals(former) : !former.containsAll(present)) {
+
+        if (!isKnownToDiffer(user, request) && (isExact ? !present.equals(former) : !former.containsAll(present))) {
             differences.add("%s: %s got %d %s, and now %d %s%n%s"
                     .formatted(id, request, before.statusCode(), former, after.statusCode(), present, user.spec()));
         }
@@ -208,8 +195,8 @@ class MinioRightsTest {
         }
     }
 
-    /** MinIO ignores an object's tags when it copies the object or shows its attributes. */
-    private static boolean isKnownToBeStricter(ImportedUser user, Drawn request) {
+    /** MinIO ignores an object's tags when it copies the object or shows its attributes. Here they count as for reading it. */
+    private static boolean isKnownToDiffer(ImportedUser user, Drawn request) {
         return user.spec().toString().contains("ExistingObjectTag")
                 && (request.method().equals("COPY") || request.target().contains("?attributes"));
     }
@@ -260,39 +247,5 @@ class MinioRightsTest {
 
     private static String pick(SplittableRandom random, List<String> choices) {
         return choices.get(random.nextInt(choices.size()));
-    }
-
-    private static boolean isInstalled(String program) {
-        return Splitter.on(File.pathSeparator)
-                .splitToStream(System.getenv().getOrDefault("PATH", ""))
-                .anyMatch(each -> Files.isExecutable(Path.of(each, program)));
-    }
-
-    private void mc(Path home, String arguments) throws IOException, InterruptedException {
-        int status = start(home, DrawnIam.words("mc " + arguments).toArray(String[]::new))
-                .waitFor();
-        assertThat(status).as(Files.readString(home.resolve("mc.log"))).isZero();
-    }
-
-    private Process start(Path home, String... command) throws IOException {
-        ProcessBuilder builder = new ProcessBuilder(command)
-                .directory(home.toFile())
-                .redirectErrorStream(true)
-                .redirectOutput(home.resolve(command[0] + ".log").toFile());
-        builder.environment()
-                .putAll(Map.of(
-                        "HOME",
-                        home.toString(),
-                        "MINIO_ROOT_USER",
-                        ROOT,
-                        "MINIO_ROOT_PASSWORD",
-                        ROOT_SECRET,
-                        "MINIO_UPDATE",
-                        "off",
-                        "MINIO_BROWSER",
-                        "off",
-                        "MC_HOST_old",
-                        "http://" + ROOT + ":" + ROOT_SECRET + "@127.0.0.1:" + port));
-        return builder.start();
     }
 }

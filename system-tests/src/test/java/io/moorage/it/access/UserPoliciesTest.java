@@ -124,7 +124,7 @@ class UserPoliciesTest {
         }
         assertThat(rest.send("POST", "/leases/" + volume, "{\"ttlMs\": 60000}").statusCode())
                 .isLessThan(300);
-        assertStatus(rest.send("GET", files + "/docs/a?snapshot=s", null), 403);
+        assertStatus(rest.send("GET", files + "/docs/a?asOf=1", null), 403);
         assertStatus(rest.send("GET", "/storage/users", null), 403);
     }
 
@@ -174,7 +174,9 @@ class UserPoliciesTest {
         assertThat(s3(add(ALL, "")).send("GET", "/").body())
                 .contains(">" + volume + "<")
                 .doesNotContain("not-" + volume);
-        assertThat(s3(add(DOCS, "")).send("GET", "/").statusCode()).isEqualTo(403);
+        for (String without : List.of(DOCS, ALL.replace("}", ", 'Condition': {'Null': {'s3:max-keys': false}}}"))) {
+            assertThat(s3(add(without, "")).send("GET", "/").statusCode()).isEqualTo(403);
+        }
         AccessKey key = add(ALL.replace("ARN*", "*") + "," + ALL.replace("Allow", "Deny"), "");
         assertThat(s3(key).send("GET", "/").body()).contains("not-" + volume).doesNotContain(">" + volume + "<");
     }

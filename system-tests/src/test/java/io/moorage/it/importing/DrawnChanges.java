@@ -25,7 +25,18 @@ final class DrawnChanges {
     static final List<String> BUCKETS = List.of("plain", "history", "toggled", "locked", "sealed", "system");
 
     static final List<String> KEYS = List.of(
-            "a", "a b+c", "a-b", "dir/", "dir/x", "dir/y/z", "e\u0301", "\u00e9", "\uD83D\uDE00", "\uFF21", "100%&<x>", "public/page");
+            "a",
+            "a b+c",
+            "a-b",
+            "dir/",
+            "dir/x",
+            "dir/y/z",
+            "e\u0301",
+            "\u00e9",
+            "\uD83D\uDE00",
+            "\uFF21",
+            "100%&<x>",
+            "public/page");
 
     private static final List<Integer> SIZES = List.of(0, 1, 5, 5, 5, 300, 300, 65_536, 70_000, 1_200_000);
     private static final int PART_BYTES = 5 << 20;
@@ -57,22 +68,42 @@ final class DrawnChanges {
         switch (random.nextInt(16)) {
             case 0, 1 -> note(target, store.send("DELETE", target));
             case 2, 3 -> store.send("DELETE", version, "", version.startsWith("/locked/") ? bypass : Map.of());
-            case 4, 5 -> store.send("PUT", version + "&tagging", "<Tagging><TagSet><Tag><Key>k</Key><Value>" + text(3) + " x</Value></Tag></TagSet></Tagging>", Map.of());
-            case 6 -> store.send("PUT", lockedVersion() + "&legal-hold", "<LegalHold><Status>" + pick(List.of("ON", "OFF")) + "</Status></LegalHold>", Map.of());
-            case 7 -> store.send("PUT", lockedVersion() + "&retention", "<Retention><Mode>" + mode() + "</Mode><RetainUntilDate>" + until() + "</RetainUntilDate></Retention>", bypass);
+            case 4, 5 ->
+                store.send(
+                        "PUT",
+                        version + "&tagging",
+                        "<Tagging><TagSet><Tag><Key>k</Key><Value>" + text(3) + " x</Value></Tag></TagSet></Tagging>",
+                        Map.of());
+            case 6 ->
+                store.send(
+                        "PUT",
+                        lockedVersion() + "&legal-hold",
+                        "<LegalHold><Status>" + pick(List.of("ON", "OFF")) + "</Status></LegalHold>",
+                        Map.of());
+            case 7 ->
+                store.send(
+                        "PUT",
+                        lockedVersion() + "&retention",
+                        "<Retention><Mode>" + mode() + "</Mode><RetainUntilDate>" + until()
+                                + "</RetainUntilDate></Retention>",
+                        bypass);
             case 8 -> setVersioning("toggled", pick(List.of("Enabled", "Suspended")));
             default -> put(target, target.endsWith("/") ? 0 : pick(SIZES));
         }
     }
 
     private String lockedVersion() {
-        List<String> locked = versions.stream().filter(version -> version.startsWith("/locked/")).toList();
+        List<String> locked = versions.stream()
+                .filter(version -> version.startsWith("/locked/"))
+                .toList();
         return locked.isEmpty() ? "/locked/a?versionId=null" : pick(locked);
     }
 
     void setVersioning(String bucket, String status) throws IOException, InterruptedException {
         String document = "<VersioningConfiguration><Status>" + status + "</Status></VersioningConfiguration>";
-        assertThat(store.send("PUT", "/" + bucket + "?versioning", document, Map.of()).statusCode()).isEqualTo(200);
+        assertThat(store.send("PUT", "/" + bucket + "?versioning", document, Map.of())
+                        .statusCode())
+                .isEqualTo(200);
     }
 
     void put(String target, int size) throws IOException, InterruptedException {
@@ -93,16 +124,28 @@ final class DrawnChanges {
         if (hasChecksum) {
             headers.put("x-amz-checksum-algorithm", "SHA256");
         }
-        String upload = "uploadId=" + StoreComparison.texts(store.send("POST", target + "?uploads", "", headers).body(), "UploadId").getFirst();
+        String upload = "uploadId="
+                + StoreComparison.texts(
+                                store.send("POST", target + "?uploads", "", headers)
+                                        .body(),
+                                "UploadId")
+                        .getFirst();
         StringBuilder completion = new StringBuilder("<CompleteMultipartUpload>");
         for (int part = 1; part <= parts; part++) {
             String content = text(part < parts ? PART_BYTES + random.nextInt(1000) : 1 + random.nextInt(100_000));
             HttpResponse<String> answer = store.send(
-                    "PUT", target + "?partNumber=" + part + "&" + upload, content, hasChecksum ? Map.of("x-amz-checksum-sha256", sha256(content)) : Map.of());
-            completion.append("<Part><PartNumber>%d</PartNumber><ETag>%s</ETag>%s</Part>".formatted(
-                    part, answer.headers().firstValue("ETag").orElseThrow(), hasChecksum ? "<ChecksumSHA256>" + sha256(content) + "</ChecksumSHA256>" : ""));
+                    "PUT",
+                    target + "?partNumber=" + part + "&" + upload,
+                    content,
+                    hasChecksum ? Map.of("x-amz-checksum-sha256", sha256(content)) : Map.of());
+            completion.append("<Part><PartNumber>%d</PartNumber><ETag>%s</ETag>%s</Part>"
+                    .formatted(
+                            part,
+                            answer.headers().firstValue("ETag").orElseThrow(),
+                            hasChecksum ? "<ChecksumSHA256>" + sha256(content) + "</ChecksumSHA256>" : ""));
         }
-        HttpResponse<String> answer = store.send("POST", target + "?" + upload, completion + "</CompleteMultipartUpload>", Map.of());
+        HttpResponse<String> answer =
+                store.send("POST", target + "?" + upload, completion + "</CompleteMultipartUpload>", Map.of());
         assertThat(answer.body()).contains("CompleteMultipartUploadResult");
         note(target, answer);
     }
@@ -130,11 +173,15 @@ final class DrawnChanges {
     }
 
     private String until() {
-        return Instant.now().truncatedTo(ChronoUnit.SECONDS).plus(Duration.ofDays(1 + random.nextInt(400))).toString();
+        return Instant.now()
+                .truncatedTo(ChronoUnit.SECONDS)
+                .plus(Duration.ofDays(1 + random.nextInt(400)))
+                .toString();
     }
 
     private void note(String target, HttpResponse<String> answer) {
-        versions.add(target + "?versionId=" + answer.headers().firstValue("x-amz-version-id").orElse("null"));
+        versions.add(target + "?versionId="
+                + answer.headers().firstValue("x-amz-version-id").orElse("null"));
     }
 
     private String text(int length) {
@@ -147,6 +194,7 @@ final class DrawnChanges {
     }
 
     private static String sha256(String content) {
-        return Base64.getEncoder().encodeToString(Hashing.sha256().hashString(content, UTF_8).asBytes());
+        return Base64.getEncoder()
+                .encodeToString(Hashing.sha256().hashString(content, UTF_8).asBytes());
     }
 }

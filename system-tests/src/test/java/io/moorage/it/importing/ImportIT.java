@@ -76,14 +76,26 @@ class ImportIT {
             server.close();
             source.close();
             minio.close();
-            assertThat(source.methods).as("an import never writes to its source").isSubsetOf("GET", "HEAD");
+            assertThat(source.methods)
+                    .as("an import never writes to its source")
+                    .isSubsetOf("GET", "HEAD");
         }
     }
 
     private String run(int exitCode, String name, String options) {
         Map<String, String> variables = Map.of(
-                "MOORAGE_DATA", server.data.toString(), "AWS_ACCESS_KEY_ID", old.keyId(), "AWS_SECRET_ACCESS_KEY", old.secret());
-        return ServeProcess.moorage(variables, exitCode, ("import " + source.url() + " --name " + name + " " + options).strip().split(" ", -1));
+                "MOORAGE_DATA",
+                server.data.toString(),
+                "AWS_ACCESS_KEY_ID",
+                old.keyId(),
+                "AWS_SECRET_ACCESS_KEY",
+                old.secret());
+        return ServeProcess.moorage(
+                variables,
+                exitCode,
+                ("import " + source.url() + " --name " + name + " " + options)
+                        .strip()
+                        .split(" ", -1));
     }
 
     /** Imports one bucket without the users. */
@@ -96,13 +108,16 @@ class ImportIT {
         fill();
         String buckets = "--bucket " + String.join(" --bucket ", DrawnChanges.BUCKETS);
         assertThat(run(BLOCKED, "all", buckets)).contains("obstacle  bucket:system");
-        assertThat(admin.send("HEAD", "/plain").statusCode()).as("a blocked import creates nothing").isEqualTo(404);
+        assertThat(admin.send("HEAD", "/plain").statusCode())
+                .as("a blocked import creates nothing")
+                .isEqualTo(404);
         assertThat(run(0, "all", "--plan --rename system=former-system")).contains("6 buckets", "4 users");
 
         copyThroughFaultsAndAKill();
         assertThat(admin.send("PUT", "/plain/early", "x", Map.of()).body()).contains("an import fills it");
         assertThat(anonymousStatus("/plain/public/first")).isEqualTo(403);
-        assertThat(key(admin, "reader").send("GET", "/plain/public/first").statusCode()).isEqualTo(403);
+        assertThat(key(admin, "reader").send("GET", "/plain/public/first").statusCode())
+                .isEqualTo(403);
 
         change(100);
         assertThat(run(0, "all", "--finish")).contains("imported 6 buckets");
@@ -123,15 +138,21 @@ class ImportIT {
             comparison.compare(bucket, bucket + "-restored");
         }
 
-        assertThat(admin.send("PUT", "/plain/later", "x", Map.of()).statusCode()).isEqualTo(200);
+        assertThat(admin.send("PUT", "/plain/later", "x", Map.of()).statusCode())
+                .isEqualTo(200);
         assertThat(run(BLOCKED, "all", "--finish")).contains("never changes its volumes again");
-        assertThat(run(BLOCKED, "again", "--bucket plain --skip user:* --finish")).contains("a volume plain exists already");
+        assertThat(run(BLOCKED, "again", "--bucket plain --skip user:* --finish"))
+                .contains("a volume plain exists already");
         assertThat(admin.send("GET", "/plain/later").body()).isEqualTo("x");
     }
 
     private void fill() throws Exception {
         for (String bucket : DrawnChanges.BUCKETS) {
-            old.send("PUT", "/" + bucket, "", bucket.equals("locked") ? Map.of("x-amz-bucket-object-lock-enabled", "true") : Map.of());
+            old.send(
+                    "PUT",
+                    "/" + bucket,
+                    "",
+                    bucket.equals("locked") ? Map.of("x-amz-bucket-object-lock-enabled", "true") : Map.of());
         }
         changes.put("/toggled/a", 5);
         for (String bucket : List.of("history", "toggled", "sealed")) {
@@ -140,11 +161,18 @@ class ImportIT {
         Files.writeString(minio.home.resolve("narrow.json"), """
                 {"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:GetObject"],"Resource":["arn:aws:s3:::system/dir/*"]}]}""");
         for (String command : List.of(
-                "encrypt set sse-s3 old/sealed", "anonymous set download old/plain/public", "tag set old/plain owner=sales",
-                "ilm rule add old/history --noncurrent-expire-days 30", "retention set --default governance 1d old/locked",
-                "admin user add old reader secret-of-reader", "admin policy attach old readonly --user reader",
-                "admin user add old writer secret-of-writer", "admin policy attach old readwrite --user writer",
-                "admin user add old leaver secret-of-leaver", "admin policy attach old readwrite --user leaver", "admin user disable old leaver",
+                "encrypt set sse-s3 old/sealed",
+                "anonymous set download old/plain/public",
+                "tag set old/plain owner=sales",
+                "ilm rule add old/history --noncurrent-expire-days 30",
+                "retention set --default governance 1d old/locked",
+                "admin user add old reader secret-of-reader",
+                "admin policy attach old readonly --user reader",
+                "admin user add old writer secret-of-writer",
+                "admin policy attach old readwrite --user writer",
+                "admin user add old leaver secret-of-leaver",
+                "admin policy attach old readwrite --user leaver",
+                "admin user disable old leaver",
                 "admin user svcacct add old writer --access-key narrow --secret-key secret-of-narrow --policy narrow.json")) {
             minio.mc(command);
         }
@@ -161,7 +189,9 @@ class ImportIT {
     private void putMany(String bucket, int count, IntFunction<String> keys) {
         IntStream.range(0, count).parallel().forEach(i -> {
             try {
-                assertThat(old.send("PUT", "/" + bucket + "/" + keys.apply(i), "" + i, Map.of()).statusCode()).isEqualTo(200);
+                assertThat(old.send("PUT", "/" + bucket + "/" + keys.apply(i), "" + i, Map.of())
+                                .statusCode())
+                        .isEqualTo(200);
             } catch (IOException | InterruptedException e) {
                 throw new IllegalStateException(e);
             }
@@ -189,10 +219,12 @@ class ImportIT {
             };
         };
         CompletableFuture<String> killed = CompletableFuture.supplyAsync(() -> run(0, "all", ""));
-        await().atMost(Duration.ofMinutes(4)).pollInterval(Duration.ofMillis(20)).until(() -> {
-            changes.change();
-            return downloads.get() >= killAt || killed.isDone();
-        });
+        await().atMost(Duration.ofMinutes(4))
+                .pollInterval(Duration.ofMillis(20))
+                .until(() -> {
+                    changes.change();
+                    return downloads.get() >= killAt || killed.isDone();
+                });
         assertThat(killed).isNotDone();
         server.close();
         await().atMost(Duration.ofMinutes(2)).until(killed::isDone);
@@ -206,10 +238,20 @@ class ImportIT {
         for (int i = 0; i < 200; i++) {
             String id = changes.pick(KEYS);
             String bucket = changes.pick(DrawnChanges.BUCKETS);
-            String target = changes.pick(List.of("/B", "/B?versions&max-keys=1", DrawnChanges.target("B", changes.pick(DrawnChanges.KEYS)), "/B/dir/x"));
-            assertThat(key(admin, id).send("GET", target.replace("/B", "/" + volumeOf(bucket))).statusCode() == 403)
+            String target = changes.pick(List.of(
+                    "/B",
+                    "/B?versions&max-keys=1",
+                    DrawnChanges.target("B", changes.pick(DrawnChanges.KEYS)),
+                    "/B/dir/x"));
+            assertThat(key(admin, id)
+                                    .send("GET", target.replace("/B", "/" + volumeOf(bucket)))
+                                    .statusCode()
+                            == 403)
                     .as("whether %s is refused %s in %s", id, target, bucket)
-                    .isEqualTo(key(old, id).send("GET", target.replace("/B", "/" + bucket)).statusCode() == 403);
+                    .isEqualTo(key(old, id)
+                                    .send("GET", target.replace("/B", "/" + bucket))
+                                    .statusCode()
+                            == 403);
         }
     }
 
@@ -223,20 +265,26 @@ class ImportIT {
 
     private int anonymousStatus(String target) throws IOException, InterruptedException {
         try (HttpClient http = HttpClient.newHttpClient()) {
-            return http.send(HttpRequest.newBuilder(admin.endpoint().resolve(target)).build(), HttpResponse.BodyHandlers.discarding()).statusCode();
+            return http.send(
+                            HttpRequest.newBuilder(admin.endpoint().resolve(target))
+                                    .build(),
+                            HttpResponse.BodyHandlers.discarding())
+                    .statusCode();
         }
     }
 
     private List<Path> storedFilesWith(String text) throws IOException {
         try (Stream<Path> files = Files.walk(server.data)) {
-            return files.filter(Files::isRegularFile).filter(file -> {
-                try {
-                    return Files.readString(file, ISO_8859_1).contains(text);
-                } catch (IOException e) {
-                    // The server has deleted the file meanwhile.
-                    return false;
-                }
-            }).toList();
+            return files.filter(Files::isRegularFile)
+                    .filter(file -> {
+                        try {
+                            return Files.readString(file, ISO_8859_1).contains(text);
+                        } catch (IOException e) {
+                            // The server has deleted the file meanwhile.
+                            return false;
+                        }
+                    })
+                    .toList();
         }
     }
 
@@ -247,7 +295,8 @@ class ImportIT {
         runFor(0, "listed", "");
         old.send("DELETE", "/listed/many/1000");
 
-        source.listings = listing -> listing.replaceAll("<(/?)Contents>(?=<Key>many/1500|<Contents><Key>many/1501)", "<$1Contentz>");
+        source.listings = listing ->
+                listing.replaceAll("<(/?)Contents>(?=<Key>many/1500|<Contents><Key>many/1501)", "<$1Contentz>");
         putMany("listed", 2, i -> "many/z" + i);
         source.faults = line -> line.contains("continuation-token") ? SourceFault.ERROR : SourceFault.NONE;
         assertThat(runFor(1, "listed", "--finish")).contains("it answers 500");
@@ -273,16 +322,26 @@ class ImportIT {
         for (String key : List.of(".snapshot/a", "rotten", "sound")) {
             changes.put("/odd/" + key, 5);
         }
-        String rotten = old.send("PUT", "/odd/rotten", "newest", Map.of()).headers().firstValue("x-amz-version-id").orElseThrow();
-        source.faults = line -> UnreliableSource.isDownload(line) && line.contains(rotten) ? SourceFault.DAMAGE : SourceFault.NONE;
+        String rotten = old.send("PUT", "/odd/rotten", "newest", Map.of())
+                .headers()
+                .firstValue("x-amz-version-id")
+                .orElseThrow();
+        source.faults = line ->
+                UnreliableSource.isDownload(line) && line.contains(rotten) ? SourceFault.DAMAGE : SourceFault.NONE;
 
         assertThat(runFor(BLOCKED, "odd", "--finish")).contains("obstacle  object:odd/.snapshot/a");
-        assertThat(runFor(BLOCKED, "odd", "--finish --rename odd/.snapshot/=odd/old/")).contains("obstacle  object:odd/rotten", "damaged at the source");
-        assertThat(runFor(0, "odd", "--finish --skip object:odd/*")).contains("skipped   object:odd/rotten").doesNotContain("odd/sound");
+        assertThat(runFor(BLOCKED, "odd", "--finish --rename odd/.snapshot/=odd/old/"))
+                .contains("obstacle  object:odd/rotten", "damaged at the source");
+        assertThat(runFor(0, "odd", "--finish --skip object:odd/*"))
+                .contains("skipped   object:odd/rotten")
+                .doesNotContain("odd/sound");
 
-        assertThat(admin.send("GET", "/odd/old/a").body()).isEqualTo(old.send("GET", "/odd/.snapshot/a").body());
+        assertThat(admin.send("GET", "/odd/old/a").body())
+                .isEqualTo(old.send("GET", "/odd/.snapshot/a").body());
         assertThat(admin.send("GET", "/odd/sound").statusCode()).isEqualTo(200);
-        assertThat(admin.send("GET", "/odd/rotten").statusCode()).as("no older version passes for the skipped one").isEqualTo(404);
+        assertThat(admin.send("GET", "/odd/rotten").statusCode())
+                .as("no older version passes for the skipped one")
+                .isEqualTo(404);
         assertThat(StoreComparison.list(admin, "odd")).hasSize(4);
     }
 

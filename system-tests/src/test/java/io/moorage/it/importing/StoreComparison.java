@@ -23,8 +23,9 @@ import org.jspecify.annotations.NullMarked;
 record StoreComparison(RightsProbe source, RightsProbe copy) {
     private static final Pattern LISTED = Pattern.compile("<(Version|DeleteMarker)>(.*?)</\\1>");
 
-    private static final Pattern COMPARED_HEADERS = Pattern.compile("etag|last-modified|content-(type|length|language|disposition|range)|cache-control|expires"
-            + "|x-amz-(meta-.*|storage-class|tagging-count|version-id|checksum-(?!type).*|object-lock-.*|server-side-encryption|mp-parts-count)");
+    private static final Pattern COMPARED_HEADERS = Pattern.compile(
+            "etag|last-modified|content-(type|length|language|disposition|range)|cache-control|expires"
+                    + "|x-amz-(meta-.*|storage-class|tagging-count|version-id|checksum-(?!type).*|object-lock-.*|server-side-encryption|mp-parts-count)");
 
     /** @param description everything else that the listing says */
     record ListedVersion(String key, String id, boolean isMarker, String description) {}
@@ -35,7 +36,9 @@ record StoreComparison(RightsProbe source, RightsProbe copy) {
         assertThat(list(copy, volume)).as("the versions of " + volume).containsExactlyElementsOf(versions);
         for (ListedVersion version : versions) {
             if (!version.isMarker && !version.key.startsWith("many/")) {
-                assertThat(describe(copy, volume, version)).as("%s in %s", version, volume).isEqualTo(describe(source, bucket, version));
+                assertThat(describe(copy, volume, version))
+                        .as("%s in %s", version, volume)
+                        .isEqualTo(describe(source, bucket, version));
             }
         }
         return versions.size();
@@ -50,8 +53,10 @@ record StoreComparison(RightsProbe source, RightsProbe copy) {
             if (texts(page.body(), "IsTruncated").equals(List.of("false"))) {
                 return versions;
             }
-            position = "&key-marker=" + PercentCoding.encode(PercentCoding.decodeQuery(texts(page.body(), "NextKeyMarker").getFirst()))
-                    + "&version-id-marker=" + texts(page.body(), "NextVersionIdMarker").getFirst();
+            position = "&key-marker="
+                    + PercentCoding.encode(PercentCoding.decodeQuery(
+                            texts(page.body(), "NextKeyMarker").getFirst())) + "&version-id-marker="
+                    + texts(page.body(), "NextVersionIdMarker").getFirst();
         }
     }
 
@@ -62,22 +67,35 @@ record StoreComparison(RightsProbe source, RightsProbe copy) {
                 PercentCoding.decodeQuery(texts(item, "Key").getFirst()),
                 texts(item, "VersionId").getFirst(),
                 isMarker,
-                Instant.parse(texts(item, "LastModified").getFirst()) + " " + texts(item, isMarker ? "IsLatest" : "IsLatest|ETag|Size|StorageClass").stream().sorted().toList());
+                Instant.parse(texts(item, "LastModified").getFirst()) + " "
+                        + texts(item, isMarker ? "IsLatest" : "IsLatest|ETag|Size|StorageClass").stream()
+                                .sorted()
+                                .toList());
     }
 
-    private static Map<String, String> describe(RightsProbe store, String bucket, ListedVersion version) throws IOException, InterruptedException {
+    private static Map<String, String> describe(RightsProbe store, String bucket, ListedVersion version)
+            throws IOException, InterruptedException {
         String target = DrawnChanges.target(bucket, version.key) + "?versionId=" + version.id;
         HttpResponse<String> object = store.send("GET", target, "", Map.of("x-amz-checksum-mode", "ENABLED"));
         Map<String, String> facts = headers(object);
         facts.put("content", object.statusCode() + " " + Hashing.sha256().hashString(object.body(), UTF_8));
-        facts.put("tags", texts(store.send("GET", target + "&tagging").body(), "Key|Value").stream().sorted().toList().toString());
+        facts.put(
+                "tags",
+                texts(store.send("GET", target + "&tagging").body(), "Key|Value").stream()
+                        .sorted()
+                        .toList()
+                        .toString());
         if (facts.getOrDefault("etag", "").contains("-")) {
-            facts.put("first part", headers(store.send("HEAD", target + "&partNumber=1")).get("content-length"));
+            facts.put(
+                    "first part",
+                    headers(store.send("HEAD", target + "&partNumber=1")).get("content-length"));
         }
         // A version that never had a hold shows OFF beside its retention, and a null version shows its id.
         facts.remove("x-amz-object-lock-legal-hold", "OFF");
         facts.remove("x-amz-version-id", "null");
-        facts.computeIfPresent("x-amz-object-lock-retain-until-date", (name, time) -> Instant.parse(time).toString());
+        facts.computeIfPresent(
+                "x-amz-object-lock-retain-until-date",
+                (name, time) -> Instant.parse(time).toString());
         if (version.key.endsWith("/")) {
             facts.remove("x-amz-server-side-encryption");
         }
@@ -86,13 +104,19 @@ record StoreComparison(RightsProbe source, RightsProbe copy) {
 
     private static Map<String, String> headers(HttpResponse<String> answer) {
         Map<String, String> headers = new TreeMap<>();
-        answer.headers().map().forEach((name, values) -> headers.put(Ascii.toLowerCase(name), String.join(",", values)));
+        answer.headers()
+                .map()
+                .forEach((name, values) -> headers.put(Ascii.toLowerCase(name), String.join(",", values)));
         headers.keySet().removeIf(name -> !COMPARED_HEADERS.matcher(name).matches());
         return headers;
     }
 
     /** Returns the texts of all elements with some names. */
     static List<String> texts(String document, String names) {
-        return Pattern.compile("<(?:" + names + ")>([^<]*)<").matcher(document).results().map(found -> found.group(1)).toList();
+        return Pattern.compile("<(?:" + names + ")>([^<]*)<")
+                .matcher(document)
+                .results()
+                .map(found -> found.group(1))
+                .toList();
     }
 }

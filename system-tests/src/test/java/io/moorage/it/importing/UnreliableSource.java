@@ -72,7 +72,8 @@ final class UnreliableSource implements AutoCloseable {
     }
 
     private void serve(Socket client) {
-        try (client; Socket store = new Socket(InetAddress.getLoopbackAddress(), port)) {
+        try (client;
+                Socket store = new Socket(InetAddress.getLoopbackAddress(), port)) {
             String head = readHead(new BufferedInputStream(client.getInputStream()));
             String line = head.lines().findFirst().orElseThrow();
             methods.add(line.substring(0, line.indexOf(' ')));
@@ -82,10 +83,14 @@ final class UnreliableSource implements AutoCloseable {
                 return;
             }
             if (fault == SourceFault.ERROR) {
-                client.getOutputStream().write("HTTP/1.1 500 Broken\r\nContent-Length: 0\r\nConnection: close\r\n\r\n".getBytes(ISO_8859_1));
+                client.getOutputStream()
+                        .write("HTTP/1.1 500 Broken\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
+                                .getBytes(ISO_8859_1));
                 return;
             }
-            store.getOutputStream().write(head.replaceFirst("(?i)Connection: keep-alive", "Connection: close").getBytes(ISO_8859_1));
+            store.getOutputStream()
+                    .write(head.replaceFirst("(?i)Connection: keep-alive", "Connection: close")
+                            .getBytes(ISO_8859_1));
             byte[] response = store.getInputStream().readAllBytes();
             if (isListing(line)) {
                 response = listings.apply(new String(response, ISO_8859_1)).getBytes(ISO_8859_1);
@@ -93,7 +98,8 @@ final class UnreliableSource implements AutoCloseable {
             if (fault == SourceFault.DAMAGE && response[response.length - 1] != '\n') {
                 response[response.length - 1] ^= 1;
             }
-            client.getOutputStream().write(response, 0, fault == SourceFault.CUT ? response.length / 2 : response.length);
+            client.getOutputStream()
+                    .write(response, 0, fault == SourceFault.CUT ? response.length / 2 : response.length);
         } catch (IOException e) {
             // The import was killed, or has given the request up.
         }

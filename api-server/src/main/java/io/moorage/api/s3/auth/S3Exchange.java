@@ -1,12 +1,12 @@
 package io.moorage.api.s3.auth;
 
 import io.javalin.http.Context;
+import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.api.http.CapturedResponse;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.s3.auth.SignatureV4Verifier.Authentication;
-import io.moorage.admin.checksum.ChecksumAlgorithm;
-import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.api.s3.body.Payload;
 import io.moorage.api.s3.body.UploadBody;
 import io.moorage.api.s3.http.Headers;

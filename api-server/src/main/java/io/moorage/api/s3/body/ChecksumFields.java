@@ -24,7 +24,8 @@ public final class ChecksumFields {
         throw new S3Exception(
                 S3ErrorCode.INVALID_REQUEST,
                 "Checksum algorithm provided is unsupported: '" + name
-                        + "'. Please try again with any of the valid types: " + Arrays.toString(ChecksumAlgorithm.values()));
+                        + "'. Please try again with any of the valid types: "
+                        + Arrays.toString(ChecksumAlgorithm.values()));
     }
 
     /** Parses x-amz-checksum-type, in any case. */

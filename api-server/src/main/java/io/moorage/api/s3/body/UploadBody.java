@@ -1,10 +1,10 @@
 package io.moorage.api.s3.body;
 
-import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.admin.checksum.BackgroundDigest;
-import io.moorage.admin.checksum.RunningChecksum;
-import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.admin.checksum.ContentFacts;
+import io.moorage.admin.checksum.ObjectChecksum;
+import io.moorage.admin.checksum.RunningChecksum;
 import io.moorage.api.http.HttpExchange;
 import io.moorage.api.s3.http.Headers;
 import io.moorage.api.s3.http.S3ErrorCode;
@@ -45,10 +45,10 @@ public final class UploadBody extends BulkInputStream {
      */
     public record Digests(long size, byte[] md5, Optional<ObjectChecksum> checksum) {
         public ContentFacts facts() {
- return new ContentFacts(size, checksum);
- }
+            return new ContentFacts(size, checksum);
+        }
 
-/** The MD5 in hex: the ETag of an object that was uploaded in one piece. */
+        /** The MD5 in hex: the ETag of an object that was uploaded in one piece. */
         public String etag() {
             return HexFormat.of().formatHex(md5);
         }
@@ -103,7 +103,8 @@ public final class UploadBody extends BulkInputStream {
             }
             Optional<byte[]> checksum = inHeader.stream()
                     .findFirst()
-                    .map(header -> ChecksumFields.decode(header, headers.first(header.header()).orElse("")));
+                    .map(header -> ChecksumFields.decode(
+                            header, headers.first(header.header()).orElse("")));
             return new ExpectedDigests(
                     headers.first("Content-MD5").map(ExpectedDigests::md5), algorithm, checksum, trailers);
         }

@@ -1,8 +1,7 @@
 package io.moorage.api.s3.bucket;
 
-import io.moorage.admin.lifecycle.ObjectRecords;
-import io.moorage.protocol.VersionIds;
 import com.google.common.base.Utf8;
+import io.moorage.admin.lifecycle.ObjectRecords;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.S3Target;
 import io.moorage.client.VersionedStore;

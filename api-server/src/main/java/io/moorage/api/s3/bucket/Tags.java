@@ -6,13 +6,11 @@ import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlReader;
-import io.moorage.protocol.PercentCoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * Tags of a bucket or an object, sorted by key (Amazon S3 user guide, "Categorizing your objects using tags").

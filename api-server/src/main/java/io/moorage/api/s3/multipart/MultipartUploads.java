@@ -1,10 +1,11 @@
 package io.moorage.api.s3.multipart;
 
-import io.moorage.api.s3.body.ChecksumFields;
+import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.admin.checksum.ContentFacts;
+import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.admin.lifecycle.UploadDirectory;
 import io.moorage.api.s3.auth.S3Exchange;
-import io.moorage.admin.checksum.ChecksumAlgorithm;
-import io.moorage.admin.checksum.ObjectChecksum;
+import io.moorage.api.s3.body.ChecksumFields;
 import io.moorage.api.s3.bucket.AccessControlLists;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.bucket.ObjectLockConfiguration;
@@ -14,7 +15,6 @@ import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.multipart.Upload.ChecksumChoice;
-import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.s3.object.NewObject;
 import io.moorage.api.s3.object.StoredObject;
 import io.moorage.client.PutOptions;

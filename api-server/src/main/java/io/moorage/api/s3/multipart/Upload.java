@@ -1,11 +1,11 @@
 package io.moorage.api.s3.multipart;
 
+import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.admin.lifecycle.UploadDirectory;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.s3.auth.PolicyRequest;
 import io.moorage.api.s3.auth.S3Exchange;
-import io.moorage.admin.checksum.ChecksumAlgorithm;
-import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.bucket.Tags;
 import io.moorage.api.s3.encryption.EncryptionInfo;

@@ -1,10 +1,11 @@
 package io.moorage.api.s3.multipart;
 
-import io.moorage.api.s3.body.ChecksumFields;
-import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.admin.checksum.MultipartDigests;
 import io.moorage.admin.checksum.ObjectChecksum;
+import io.moorage.api.s3.auth.S3Exchange;
+import io.moorage.api.s3.body.ChecksumFields;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.encryption.CustomerKey;
 import io.moorage.api.s3.encryption.EncryptionInfo;
@@ -16,7 +17,6 @@ import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlReader;
 import io.moorage.api.s3.http.XmlReader.Fields;
 import io.moorage.api.s3.multipart.Upload.ChecksumChoice;
-import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.s3.object.ObjectLookup;
 import io.moorage.api.s3.object.StoredObject;
 import io.moorage.api.s3.object.WriteTarget;

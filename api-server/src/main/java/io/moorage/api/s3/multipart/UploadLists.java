@@ -1,16 +1,16 @@
 package io.moorage.api.s3.multipart;
 
-import io.moorage.api.s3.body.ChecksumFields;
+import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.admin.lifecycle.UploadDirectory;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.s3.auth.S3Exchange;
+import io.moorage.api.s3.body.ChecksumFields;
 import io.moorage.api.s3.bucket.Acl;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.http.Owner;
 import io.moorage.api.s3.http.XmlDocument;
 import io.moorage.api.s3.http.XmlWriter;
 import io.moorage.api.s3.multipart.Upload.ChecksumChoice;
-import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.s3.object.ListParameters;
 import io.moorage.api.s3.object.StoredObject;
 import io.moorage.client.CallOptions;
@@ -91,7 +91,9 @@ public final class UploadLists {
                     xml.text("PartNumber", Integer.parseInt(partName(upload, entry)));
                     xml.text("LastModified", HttpDates.toXml(part.lastModified()));
                     xml.text("ETag", part.quotedEtag());
-                    part.facts().flatMap(ContentFacts::checksum).ifPresent(checksum -> ChecksumFields.writeValue(xml, checksum));
+                    part.facts()
+                            .flatMap(ContentFacts::checksum)
+                            .ifPresent(checksum -> ChecksumFields.writeValue(xml, checksum));
                     xml.text("Size", part.size());
                 });
             }

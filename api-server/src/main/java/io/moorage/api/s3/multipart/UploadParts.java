@@ -1,9 +1,10 @@
 package io.moorage.api.s3.multipart;
 
-import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.admin.checksum.RunningChecksum;
+import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.body.UploadBody;
 import io.moorage.api.s3.bucket.Authorization;
 import io.moorage.api.s3.bucket.Bucket;
@@ -14,7 +15,6 @@ import io.moorage.api.s3.encryption.ObjectEncryption.Encryptor;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;
 import io.moorage.api.s3.multipart.Upload.ChecksumChoice;
-import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.s3.object.CopySource;
 import io.moorage.api.s3.object.ObjectCopies;
 import io.moorage.api.s3.object.ObjectWrites;

@@ -1,10 +1,9 @@
 package io.moorage.api.s3.object;
 
-import io.moorage.api.s3.body.ChecksumFields;
 import io.moorage.api.s3.auth.PostPolicy;
 import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.auth.S3Signatures;
-import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.api.s3.body.ChecksumFields;
 import io.moorage.api.s3.body.Payload;
 import io.moorage.api.s3.body.PostForm;
 import io.moorage.api.s3.body.S3Options;

@@ -1,9 +1,9 @@
 package io.moorage.api.s3.object;
 
-import io.moorage.api.s3.body.ChecksumFields;
 import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.s3.auth.S3Exchange;
+import io.moorage.api.s3.body.ChecksumFields;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.encryption.CustomerKey;
 import io.moorage.api.s3.encryption.ObjectEncryption;

@@ -1,12 +1,12 @@
 package io.moorage.api.s3.object;
 
-import io.moorage.api.s3.body.ChecksumFields;
-import io.moorage.admin.checksum.ContentFacts;
-import io.moorage.api.http.HttpDates;
-import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.admin.checksum.RunningChecksum;
+import io.moorage.api.http.HttpDates;
+import io.moorage.api.s3.auth.S3Exchange;
+import io.moorage.api.s3.body.ChecksumFields;
 import io.moorage.api.s3.bucket.AccessControlLists;
 import io.moorage.api.s3.bucket.Authorization;
 import io.moorage.api.s3.bucket.Bucket;

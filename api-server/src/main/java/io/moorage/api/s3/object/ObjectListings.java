@@ -1,11 +1,10 @@
 package io.moorage.api.s3.object;
 
 import io.moorage.admin.checksum.ContentFacts;
-import io.moorage.protocol.VersionIds;
+import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.api.history.SnapshotPath;
 import io.moorage.api.http.HttpDates;
 import io.moorage.api.s3.auth.S3Exchange;
-import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.api.s3.bucket.Acl;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.bucket.ObjectKeys;

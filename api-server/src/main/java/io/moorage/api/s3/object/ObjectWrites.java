@@ -1,6 +1,5 @@
 package io.moorage.api.s3.object;
 
-import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.s3.auth.S3Exchange;
 import io.moorage.api.s3.body.UploadBody;
 import io.moorage.api.s3.bucket.AccessControlLists;

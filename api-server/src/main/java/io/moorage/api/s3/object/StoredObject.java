@@ -1,8 +1,7 @@
 package io.moorage.api.s3.object;
 
-import io.moorage.admin.checksum.ContentFacts;
-import io.moorage.protocol.VersionIds;
 import io.javalin.http.Context;
+import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.admin.lifecycle.LifecycleEvaluation;
 import io.moorage.admin.lifecycle.ObjectRecords;
 import io.moorage.api.http.HttpDates;
@@ -16,14 +15,11 @@ import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.FirstVersions;
 import io.moorage.protocol.VersionIds;
-import io.moorage.protocol.v1.Digest;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.MetadataItem;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Base64;
-import java.util.HexFormat;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -74,7 +70,7 @@ public record StoredObject(Entry entry) {
         if (stored.isPresent()) {
             return stored.get();
         }
-return String.format(Locale.ROOT, "%016x%016x-1", entry.getModifiedAtMs(), FirstVersions.of(entry));
+        return String.format(Locale.ROOT, "%016x%016x-1", entry.getModifiedAtMs(), FirstVersions.of(entry));
     }
 
     public String quotedEtag() {

@@ -1,7 +1,7 @@
 package io.moorage.api.s3.object;
 
-import io.moorage.admin.checksum.ContentFacts;
 import com.google.protobuf.ByteString;
+import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.api.s3.body.UploadBody;
 import io.moorage.api.s3.encryption.ObjectEncryption.Encryptor;
 import io.moorage.protocol.v1.Digest;

@@ -1,12 +1,12 @@
 package io.moorage.api.s3.body;
 
-import io.moorage.admin.checksum.MultipartDigests;
-import io.moorage.admin.checksum.ObjectChecksum;
-import io.moorage.admin.checksum.ChecksumAlgorithm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.admin.checksum.MultipartDigests;
+import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.api.http.ClientConnection;
 import io.moorage.api.s3.auth.SignatureV4Verifier.Authentication;
 import io.moorage.api.s3.auth.TestKeys;

@@ -1,10 +1,10 @@
 package io.moorage.api.s3.body;
 
-import io.moorage.admin.checksum.ObjectChecksum;
-import io.moorage.admin.checksum.ChecksumAlgorithm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.moorage.admin.checksum.ChecksumAlgorithm;
+import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.api.s3.http.Headers;
 import io.moorage.api.s3.http.S3ErrorCode;
 import io.moorage.api.s3.http.S3Exception;

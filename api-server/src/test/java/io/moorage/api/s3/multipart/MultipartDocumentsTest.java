@@ -4,9 +4,9 @@ import static io.moorage.api.s3.GoldenDocuments.assertGolden;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.moorage.admin.checksum.ChecksumAlgorithm;
 import io.moorage.admin.lifecycle.UploadDirectory;
 import io.moorage.api.s3.XmlFuzzing;
-import io.moorage.admin.checksum.ChecksumAlgorithm;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.bucket.TestBuckets;
 import io.moorage.api.s3.http.S3ErrorCode;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.moorage.api.s3.XmlFuzzing;
 import io.moorage.admin.checksum.ChecksumAlgorithm;
 import io.moorage.admin.checksum.ObjectChecksum;
+import io.moorage.api.s3.XmlFuzzing;
 import io.moorage.api.s3.bucket.Bucket;
 import io.moorage.api.s3.bucket.Tags;
 import io.moorage.api.s3.bucket.TestBuckets;

@@ -255,8 +255,9 @@ public final class ApiServerResources {
         List<PolicyRule> rules = new ArrayList<>();
         rules.add(rule(Moorage.GROUP, List.of(CLUSTERS, "volumes", "storageusers"), "get", "list", "watch")
                 .build());
-        rules.add(rule(Moorage.GROUP, List.of("backups", "scheduledbackups", "restores", "imports", "snapshots"), "list")
-                .build());
+        rules.add(
+                rule(Moorage.GROUP, List.of("backups", "scheduledbackups", "restores", "imports", "snapshots"), "list")
+                        .build());
         boolean managesUsers = Boolean.TRUE.equals(cluster.getSpec().api().manageUsers());
         rules.add(rule(
                         Moorage.GROUP,

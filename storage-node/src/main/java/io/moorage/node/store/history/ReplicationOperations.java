@@ -64,7 +64,8 @@ public final class ReplicationOperations {
     }
 
     private static void checkImportFence(VolumeState volume, Command command) {
-        if (command.getFence() != volume.spec.getImportFence() && CommandTraits.of(command).isWrite()) {
+        if (command.getFence() != volume.spec.getImportFence()
+                && CommandTraits.of(command).isWrite()) {
             throw Refusal.of(
                     ErrorCode.ERROR_CODE_READ_ONLY,
                     "volume '" + volume.spec.getName()
