@@ -72,6 +72,7 @@ nav:
       - reference/settings.md
       - reference/metrics.md
       - reference/backups.md
+      - reference/imports.md
       - reference/bucket-claims.md
       - reference/jobs.md
       - reference/input.md
@@ -96,6 +97,7 @@ nav:
           - development/design/encryption.md
           - development/design/extents.md
           - development/design/history.md
+          - development/design/imports.md
           - development/design/mounts.md
           - development/design/operator.md
           - development/design/raft.md

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.moorage.admin.checksum.ChecksumAlgorithm;
-import io.moorage.admin.checksum.MultipartDigests;
+import com.google.common.primitives.Ints;
 import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.api.http.ClientConnection;
 import io.moorage.api.s3.auth.SignatureV4Verifier.Authentication;
@@ -209,7 +209,7 @@ class AwsChunkedTest {
         }
         java.util.zip.CRC32 crc = new java.util.zip.CRC32();
         crc.update(data);
-        String base64 = java.util.Base64.getEncoder().encodeToString(MultipartDigests.toBytes(crc.getValue(), 4));
+        String base64 = java.util.Base64.getEncoder().encodeToString(Ints.toByteArray((int) crc.getValue()));
         wire.writeBytes(("0\r\nx-amz-checksum-crc32:" + base64 + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
 
         UploadBody body = unsigned(wire.toByteArray(), data.length, "x-amz-checksum-crc32");
