@@ -1,5 +1,6 @@
 package io.moorage.cli.commands;
 
+import io.moorage.protocol.errors.Reason;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -114,8 +115,10 @@ public final class ImportCommand extends CliCommand {
                     ExitCode.CONFLICT,
                     "the import " + chosen + " reads " + formerUrl + "; use that URL, or choose another --name");
         }
-        if (former.isPresent() && former.get().path("status").has("verificationTime")) {
-            return wait.afterVerification(former.get(), finishes);
+        JsonNode status = former.map(found -> found.path("status")).orElse(resource.path("status"));
+        boolean isVerified = status.has("verificationTime");
+        if (isVerified && (status.has("completionTime") || !(finishes || cancels))) {
+            return wait.afterVerification(status, finishes);
         }
         if (cancels) {
             return wait.cancel(former);
@@ -129,8 +132,8 @@ public final class ImportCommand extends CliCommand {
                 resource.withObject("/spec"),
                 former.map(found -> found.path("spec")).orElse(resource.path("spec")),
                 secret);
-        if (former.isPresent()
-                && ImportWait.FAILURES.contains(LocalClusterClient.reason(former.get(), Moorage.READY))) {
+        Reason reason = former.map(found -> LocalClusterClient.reason(found, Moorage.READY)).orElse(Reason.UNKNOWN);
+        if (!isVerified && (reason == Reason.PLANNED || ImportWait.FAILURES.contains(reason))) {
             // A new resource tries at once, and reads the source anew.
             cluster.delete(resource);
         }

@@ -66,7 +66,7 @@ final class ImportWait {
         }
         session.info(message);
         if (reason == Reason.PLANNED) {
-            session.info("nothing was copied; start with `" + again + "`");
+            session.info("the import copies nothing until you run `" + again + "`");
         } else if (reason == Reason.CAUGHT_UP) {
             session.info(
                     "the import is not finished: the volumes are read-only and follow the source, and the users do not exist yet");
@@ -102,6 +102,7 @@ final class ImportWait {
                             + Plurals.count(contents.path("objects").asLong(), "object") + ", "
                             + ByteSize.format(contents.path("bytes").asLong()) + " and "
                             + Plurals.count(contents.path("users").asLong(), "user"));
+            session.info("their volumes are: " + String.join(", ", status.path("volumes").valueStream().map(JsonNode::asText).toList()));
         }
         long expiring = contents.path("expiringVersions").asLong();
         if (expiring > 0 && said.add("expiring " + expiring)) {
@@ -150,15 +151,15 @@ final class ImportWait {
     }
 
     /** The Secret stays until a command has shown the report. */
-    ExitCode afterVerification(JsonNode former, boolean asksToFinish) throws IOException {
+    ExitCode afterVerification(JsonNode status, boolean asksToFinish) throws IOException {
         if (asksToFinish && cluster.find(secret).isPresent()) {
             return await();
         }
         throw Failure.of(
                 ExitCode.CONFLICT,
                 "the import made its last pass at "
-                        + former.at("/status/verificationTime").asText()
-                        + ", and never changes its volumes again; to import other buckets, add --bucket and another --name");
+                        + status.path("verificationTime").asText() + ", and never changes its volumes again; "
+ + (status.has("completionTime") ? "to import other buckets, add --bucket and another --name" : "complete it with --finish"));
     }
 
     ExitCode cancel(Optional<JsonNode> former) throws IOException {

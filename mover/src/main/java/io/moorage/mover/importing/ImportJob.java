@@ -43,6 +43,9 @@ public final class ImportJob implements Job {
 
     private static final Duration MIN_PAUSE = Duration.ofMinutes(1);
 
+    /** After a longer break within or after the last pass, applications may have been started again, so that pass does not count. */
+    private static final Duration MAX_BREAK = Duration.ofMinutes(1);
+
     /** Unlike {@link Next#MORE}, it makes the runner forget earlier failures even if no byte was copied since. */
     private static final Next RECOVERED = new Next(JobState.JOB_STATE_RUNNING, Duration.ofMillis(1), "");
 
@@ -57,6 +60,8 @@ public final class ImportJob implements Job {
     private @Nullable Attempt attempt;
     private @Nullable SettingsReader settings;
     private Instant passBegan = Instant.EPOCH;
+private @Nullable Instant failingSince;
+private volatile Instant passEnded = Instant.EPOCH;
     private volatile @Nullable PassTally tally;
     private volatile String bucket;
     private volatile ImportResult result;
@@ -99,6 +104,9 @@ public final class ImportJob implements Job {
                     Duration.ofSeconds(2));
         }
         PassTally total = tally == null ? beginPass() : tally;
+        if (failingSince != null && work.getStep() == ImportStep.IMPORT_STEP_FINISH && isStale(failingSince)) {
+            total.markUnfinished();
+        }
         BucketPass present = buckets.peek();
         if (present == null) {
             return endPass(total.result());
@@ -108,13 +116,21 @@ public final class ImportJob implements Job {
             if (!present.step(open.source, open.threads, pace, cluster.clock().instant(), total)) {
                 buckets.remove();
             }
+            failingSince = null;
+        } catch (IOException | RuntimeException e) {
+            failingSince = failingSince == null ? cluster.clock().instant() : failingSince;
+            throw e;
         } finally {
             sentInStep.set(0);
         }
         return isNewAttempt ? RECOVERED : Next.MORE;
     }
 
-    /** An earlier format neither fences a volume nor keeps the ids of versions. */
+    private boolean isStale(Instant time) {
+ return time.plus(MAX_BREAK).isBefore(cluster.clock().instant());
+}
+
+/** An earlier format neither fences a volume nor keeps the ids of versions. */
     private boolean isUpgraded() {
         return cluster.describe().groups().stream()
                 .allMatch(group -> group.description().getStoreFormat() >= StoreFormat.IMPORTS);
@@ -169,6 +185,7 @@ public final class ImportJob implements Job {
             work.getBucketsList().forEach(each -> target(each).writer().discardParts());
         }
         series.add(pass);
+passEnded = cluster.clock().instant();
         result = result.toBuilder()
                 .setPass(pass)
                 .setPasses(result.getPasses() + 1)
@@ -198,7 +215,7 @@ public final class ImportJob implements Job {
         String endpoint = UrlSecrets.hide(work.getSource().getEndpoint());
         status.setOwner(wanted.getOwner())
                 .setWhy("Import " + wanted.getOwner().getName() + " asks for it")
-                .setImporting(known)
+                .setImporting(known.getVerified() && isStale(passEnded) ? ImportResult.getDefaultInstance() : known)
                 .setWhat(
                         switch (work.getStep()) {
                             case IMPORT_STEP_READ -> "reading the settings of " + endpoint;

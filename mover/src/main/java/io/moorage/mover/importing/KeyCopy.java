@@ -1,5 +1,7 @@
 package io.moorage.mover.importing;
 
+import io.moorage.protocol.v1.ErrorCode;
+import java.util.Objects;
 import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.admin.lifecycle.ObjectRecords;
 import io.moorage.client.MoorageException;
@@ -36,6 +38,10 @@ final class KeyCopy {
     private final PassContext context;
     private final List<SourceVersion> wanted;
 
+/** Into {@link #wanted}, by id. */
+private final Map<String, Integer> indexes = new HashMap<>();
+
+
     /** The key of the entries, which differs from that of the source under a renamed prefix, and for some keys that end with a slash. */
     private final String key;
 
@@ -60,10 +66,9 @@ final class KeyCopy {
         boolean needsFile = targetKey.endsWith("/")
                 && (context.bucket().getLocking() || wanted.stream().anyMatch(version -> version.size() > 0));
         this.key = needsFile ? targetKey + ObjectRecords.CONTENT_OF_DIRECTORY : targetKey;
-        Map<String, SourceVersion> byId = HashMap.newHashMap(wanted.size());
-        wanted.forEach(version -> byId.put(version.id(), version));
+        wanted.forEach(version -> indexes.put(version.id(), indexes.size()));
         for (Entry entry : stored) {
-            SourceVersion listed = byId.get(VersionIds.of(entry));
+            SourceVersion listed = indexes.containsKey(VersionIds.of(entry)) ? wanted.get(indexOf(entry)) : null;
             if (listed == null) {
                 unlisted.add(entry);
             } else if (!entry.getKey().equals(key) || (listed.isNull() && !hasSameTime(entry, listed))) {
@@ -134,11 +139,10 @@ final class KeyCopy {
     void run(VersionWriter writer) throws InterruptedIOException {
         try {
             int equal = 0;
-            while (equal < kept.size() && keeps(writer, kept.get(equal), wanted.get(equal))) {
+            while (equal < kept.size() && keepsOrSkips(writer, kept.get(equal), wanted.get(equal))) {
                 equal++;
             }
-            removeFrom(writer, equal);
-            for (SourceVersion version : wanted.subList(equal, wanted.size())) {
+            for (SourceVersion version : wanted.subList(makeWay(writer, equal), wanted.size())) {
                 append(writer, version);
             }
         } catch (IOException e) {
@@ -159,6 +163,47 @@ final class KeyCopy {
         tally.countChange(hasChanged);
     }
 
+    /** A copy that cannot be compared stays if the user skips that. */
+    private boolean keepsOrSkips(VersionWriter writer, Entry entry, SourceVersion version) throws IOException {
+        try {
+            return keeps(writer, entry, version);
+        } catch (IOException e) {
+            skipOrThrow(e);
+            return true;
+        }
+    }
+
+    /**
+     * Removes the kept versions from one on, unless one with good content could not be written again.
+     *
+     * @return the index of the first version to write
+     */
+    private int makeWay(VersionWriter writer, int first) throws IOException {
+        List<Entry> doomed = kept.subList(first, kept.size());
+        try {
+            for (Entry entry : doomed) {
+                SourceVersion version = wanted.get(indexOf(entry));
+                if (isSameVersion(entry, version) && hasSameContent(entry, version, version.etag())) {
+                    try (VerifiedContent content = open(version)) {
+                        content.rehearse();
+                    }
+                }
+            }
+            removeFrom(writer, first);
+            return first;
+        } catch (IOException e) {
+            skipOrThrow(e);
+            for (Entry entry : doomed) {
+                keepsOrSkips(writer, entry, wanted.get(indexOf(entry)));
+            }
+            return doomed.stream().mapToInt(entry -> indexOf(entry) + 1).max().orElse(first);
+        }
+    }
+
+    private int indexOf(Entry entry) {
+        return Objects.requireNonNull(indexes.get(VersionIds.of(entry)));
+    }
+
     /** Returns whether a stored version can stay, and amends it if so. */
     private boolean keeps(VersionWriter writer, Entry entry, SourceVersion version) throws IOException {
         if (isEqualByListing(entry, version)) {
@@ -168,7 +213,11 @@ final class KeyCopy {
             return false;
         }
         if (ObjectRecords.isDeleteMarker(entry)) {
-            return keepsStandIn(version);
+            // The marker for a skipped version stays for as long as this fails.
+            try (VerifiedContent content = open(version)) {
+                content.rehearse();
+                return false;
+            }
         }
         SourceHead head = context.objects()
                 .head(version, context.isThorough() || version.details().isPresent());
@@ -176,22 +225,20 @@ final class KeyCopy {
             return false;
         }
         if (!head.traits().hasSameChangingParts(entry, context.nowMs())) {
-            hasChanged = true;
-            writer.amend(entry, head.traits(), context.nowMs());
+            try {
+ writer.amend(entry, head.traits(), context.nowMs());
+ hasChanged = true;
+ } catch (MoorageException e) {
+ if (e.code() == ErrorCode.ERROR_CODE_LOCKED) {
+ throw new Unportable("has a weaker lock than its copy: " + e.getMessage());
+ }
+ throw e;
+ }
         }
         return true;
     }
 
-    /** The marker for a skipped version stays until that version can be read. */
-    private boolean keepsStandIn(SourceVersion version) throws IOException {
-        try (VerifiedContent content = open(version)) {
-            content.rehearse();
-            return false;
-        } catch (IOException e) {
-            skipOrThrow(e);
-            return true;
-        }
-    }
+    
 
     private void removeFrom(VersionWriter writer, int first) throws Unportable {
         List<Entry> doomed = new ArrayList<>(kept.subList(first, kept.size()).reversed());
@@ -260,11 +307,8 @@ final class KeyCopy {
     }
 
     private VerifiedContent open(SourceVersion version) throws IOException {
-        return new VerifiedContent(
-                context.objects(),
-                version,
-                context.isThorough() && version.details().isEmpty(),
-                context.pace());
+        boolean acceptsOtherEtag = tally.skips(context.idOf("etag", version.key()));
+        return new VerifiedContent(context.objects(), version, context.isThorough() && version.details().isEmpty(), acceptsOtherEtag, context.pace());
     }
 
     /** Reports a failure that the user skips, and throws any other. */

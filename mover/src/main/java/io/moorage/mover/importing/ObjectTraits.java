@@ -124,12 +124,8 @@ record ObjectTraits(
     /** Returns the attributes for the headers and the tags. */
     List<MetadataItem> attributes() {
         List<MetadataItem> attributes = items(headers);
-        attributes.addAll(tagAttribute());
+        attributes.addAll(items(tags.isEmpty() ? Map.of() : Map.of(ObjectRecords.TAGS, ObjectRecords.encodeTags(tags))));
         return attributes;
-    }
-
-    List<MetadataItem> tagAttribute() {
-        return items(tags.isEmpty() ? Map.of() : Map.of(ObjectRecords.TAGS, ObjectRecords.encodeTags(tags)));
     }
 
     private static List<MetadataItem> items(Map<String, String> values) {
@@ -148,14 +144,19 @@ record ObjectTraits(
      */
     boolean hasSameFixedParts(Entry entry, boolean isFromListing) {
         Map<String, String> stored = asMap(entry.getAttributesList());
-        stored.keySet().removeIf(name -> !ATTRIBUTES.containsValue(name) || (isFromListing && name.equals(EXPIRES)));
+        stored.keySet().removeIf(name -> !isFixed(name) || (isFromListing && name.equals(EXPIRES)));
         boolean lacksEncryption = !encryption.isEmpty()
                 && entry.getSize() > 0
                 && EntryEncryption.find(entry.getAttributesList()).isEmpty();
         return contentType.equals(entry.getContentType())
                 && !lacksEncryption
                 && metadata.equals(asMap(entry.getMetadataList()))
-                && stored.equals(Maps.filterKeys(headers, name -> !name.equals(ObjectRecords.LATIN1)));
+                && stored.equals(Maps.filterKeys(headers, ObjectTraits::isFixed));
+    }
+
+    /** A lifecycle rule of the source changes the storage class in place. */
+    private static boolean isFixed(String attribute) {
+        return ATTRIBUTES.containsValue(attribute) && !attribute.equals(ColdPlaces.STORAGE_CLASS);
     }
 
     private static Map<String, String> asMap(List<MetadataItem> items) {
@@ -164,8 +165,9 @@ record ObjectTraits(
         return values;
     }
 
-    boolean hasSameTags(Entry entry) {
-        return tags.equals(ObjectRecords.tags(entry));
+    boolean hasSameTagsAndClass(Entry entry) {
+        return tags.equals(ObjectRecords.tags(entry))
+                && headers.getOrDefault(ColdPlaces.STORAGE_CLASS, ObjectRecords.STANDARD).equals(ObjectRecords.storageClass(entry));
     }
 
     /** A retention that has ended counts as none, because no command can set it afterwards. */
@@ -181,6 +183,6 @@ record ObjectTraits(
 
     /** Whether an entry has the traits that can change in place. */
     boolean hasSameChangingParts(Entry entry, long nowMs) {
-        return hasSameTags(entry) && hasSameHold(entry) && hasSameRetention(entry, nowMs);
+        return hasSameTagsAndClass(entry) && hasSameHold(entry) && hasSameRetention(entry, nowMs);
     }
 }

@@ -51,7 +51,7 @@ final class PassTally {
         pass.setChanges(pass.getChanges() + (hasChanged ? 1 : 0));
     }
 
-    /** Notes that deletions are left to the next pass. */
+    /** Notes that another pass must follow. */
     synchronized void markUnfinished() {
         pass.setUnfinished(true).setChanges(pass.getChanges() + 1);
     }

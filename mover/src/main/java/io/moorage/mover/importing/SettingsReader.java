@@ -159,15 +159,11 @@ final class SettingsReader {
         if (!settings.getMinio() || new Skips(work.getSkipList()).covers(Skips.ALL_USERS)) {
             return;
         }
-        try {
-            SourceReply reply = source.read(admin("export-iam", Map.of()));
-            if (reply.isSuccess()) {
-                settings.setUsers(ByteString.readFrom(reply.body()));
-            } else {
-                settings.setUsersRefusal("it answers " + reply.describe());
-            }
-        } catch (IOException e) {
-            settings.setUsersRefusal(Reasons.of(e));
+        SourceReply reply = source.read(admin("export-iam", Map.of()));
+        if (reply.isSuccess()) {
+            settings.setUsers(ByteString.readFrom(reply.body()));
+        } else {
+            settings.setUsersRefusal("it answers " + reply.describe());
         }
     }
 

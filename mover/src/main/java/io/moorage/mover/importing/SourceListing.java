@@ -165,7 +165,8 @@ record SourceListing(ImportBucket bucket, String prefix, boolean isMinio) {
                 Instant.parse(item.text("LastModified")).toEpochMilli(),
                 isMarker ? "" : SourceVersion.unquoted(item.text("ETag")),
                 isMarker ? 0 : Long.parseLong(item.text("Size")),
-                item.child("UserMetadata").filter(any -> isMinio).map(metadata -> details(metadata, item)));
+                // Releases of MinIO that list no element Internal may list no tags either.
+ item.child("UserMetadata").filter(any -> isMinio && item.child("Internal").isPresent()).map(metadata -> details(metadata, item)));
     }
 
     private static ListedDetails details(SourceXml metadata, SourceXml item) {

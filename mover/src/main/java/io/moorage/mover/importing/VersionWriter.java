@@ -1,5 +1,6 @@
 package io.moorage.mover.importing;
 
+import io.moorage.protocol.ColdPlaces;
 import com.google.protobuf.ByteString;
 import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.admin.lifecycle.ObjectRecords;
@@ -169,16 +170,16 @@ final class VersionWriter {
         }
     }
 
-    /** Gives a version the tags, the retention and the hold that it has at the source. */
+    /** Gives a version the tags, the class, the retention and the hold that it has at the source. */
     void amend(Entry entry, ObjectTraits traits, long nowMs) {
         VersionSelector selector = VersionIds.selector(VersionIds.of(entry));
-        if (!traits.hasSameTags(entry)) {
+        if (!traits.hasSameTagsAndClass(entry)) {
+ List<String> names = List.of(ObjectRecords.TAGS, ColdPlaces.STORAGE_CLASS);
             store.versions()
                     .setAttributes(
                             entry.getKey(),
                             selector,
-                            traits.tagAttribute(),
-                            List.of(ObjectRecords.TAGS),
+                            traits.attributes().stream().filter(item -> names.contains(item.getName())).toList(), names,
                             Precondition.getDefaultInstance(),
                             call);
         }

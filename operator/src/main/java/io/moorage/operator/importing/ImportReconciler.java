@@ -1,5 +1,6 @@
 package io.moorage.operator.importing;
 
+import com.google.common.collect.Sets;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.base.Suppliers;
@@ -72,7 +73,7 @@ public final class ImportReconciler implements Reconciler<Import> {
     /** Movers cancel a job that no round has asked for within a minute of the operator's start. */
     private static final Duration ROUTINE = Duration.ofSeconds(30);
 
-    private static final Duration BLOCKED_RETRY = Duration.ofMinutes(5);
+    private static final int TOO_MANY_REQUESTS = 429;
 
     private record Running(ImportSteps steps, Instant since) {}
 
@@ -125,6 +126,9 @@ public final class ImportReconciler implements Reconciler<Import> {
                 || rests(task)) {
             ImportSteps.cancel(services.movers(), cached);
             running.invalidate(uid);
+            if (cached.getStatus() != null && cached.getStatus().completionTime() != null) {
+                new SavedSurvey(services.kubernetes(), cached).delete();
+            }
             return UpdateControl.noUpdate();
         }
         long generation = task.getMetadata().getGeneration();
@@ -159,7 +163,12 @@ public final class ImportReconciler implements Reconciler<Import> {
         return Objects.equals(status.observedGeneration(), task.getMetadata().getGeneration())
                 && status.verificationTime() == null
                 && task.getSpec().stage() != ImportStage.COPY
-                && (reason == Reason.PLANNED || STALLED.contains(reason));
+                && (reason == Reason.PLANNED || stalled(task, false).contains(reason));
+    }
+
+    /** Returns the reasons that waiting does not resolve. */
+    private static Set<Reason> stalled(Import task, boolean isVerified) {
+        return task.getSpec().stage() == ImportStage.FINISH && !isVerified ? Sets.union(STALLED, Set.of(Reason.COPY_FAILED)) : STALLED;
     }
 
     private Explanation advance(Import task, ImportSteps steps, ImportStatusBuilder status) {
@@ -197,7 +206,10 @@ public final class ImportReconciler implements Reconciler<Import> {
             if (e.getCode() == HttpURLConnection.HTTP_CONFLICT) {
                 return new Explanation(Reason.COPYING, "a resource has changed meanwhile");
             }
-            return new Explanation(Reason.COPY_FAILED, "Kubernetes refuses a step: " + Reasons.of(e));
+            if (e.getCode() / 100 != 4 || e.getCode() == TOO_MANY_REQUESTS) {
+ throw e;
+ }
+return new Explanation(Reason.COPY_FAILED, "Kubernetes refuses a step: " + Reasons.of(e));
         }
     }
 
@@ -207,8 +219,8 @@ public final class ImportReconciler implements Reconciler<Import> {
                 status.verificationTime() != null || clock.instant().isBefore(since.plus(QUICK_POLL_PERIOD))
                         ? QUICK_POLL
                         : POLL;
-            case CAUGHT_UP -> ROUTINE;
-            case BLOCKED -> BLOCKED_RETRY;
+            case CAUGHT_UP, BLOCKED -> ROUTINE;
+case COMPLETE, INCOMPLETE -> QUICK_POLL;
             default -> RETRY;
         };
     }
@@ -217,13 +229,14 @@ public final class ImportReconciler implements Reconciler<Import> {
         Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
         Long generation = task.getMetadata().getGeneration();
         Reason reason = state.reason();
-        boolean isWorking = !REACHED.contains(reason) && !STALLED.contains(reason);
+        Set<Reason> stalled = stalled(task, status.verificationTime() != null);
+        boolean isWorking = !REACHED.contains(reason) && !stalled.contains(reason);
         ImportStatus next = status.observedGeneration(generation)
                 .completionTime(ENDS.contains(reason) ? now.toString() : null)
                 .conditions(new StatusConditions(status.conditions(), generation, now)
                         .set(Moorage.READY, REACHED.contains(reason), state)
                         .set(Moorage.PROGRESSING, isWorking, isWorking ? state : StatusConditions.IDLE)
-                        .summarizeReady(STALLED)
+                        .summarizeReady(stalled)
                         .list())
                 .build();
         Optional<ImportStatus> former = Optional.ofNullable(task.getStatus());

@@ -96,6 +96,9 @@ final class ImportSteps {
     private @Nullable ImportPlan listedPlan;
     private @Nullable Prepared prepared;
 
+    /** A plan lists the whole source, which some stores bill. So one with obstacles is made again only for another spec. */
+    private @Nullable Explanation blockedPlan;
+
     ImportSteps(ImportServices services, long generation) {
         this.services = services;
         this.generation = generation;
@@ -107,7 +110,10 @@ final class ImportSteps {
 
     /** Does what is possible now, writes its findings into the status, and returns the state of the import. */
     Explanation next(Import task, StorageCluster cluster, ImportStatusBuilder status, Instant now) throws IOException {
-        try {
+        if (blockedPlan != null) {
+ return blockedPlan;
+ }
+try {
             boolean isVerified = status.verificationTime() != null;
             SourceSurvey source = survey(task, cluster, isVerified, now);
             if (isVerified) {
@@ -135,7 +141,10 @@ final class ImportSteps {
     /** Returns the former survey while a newer one is read. */
     private SourceSurvey survey(Import task, StorageCluster cluster, boolean isVerified, Instant now)
             throws IOException, Pending {
-        if (survey != null && (isVerified || surveyedAt.plus(SURVEY_LIFETIME).isAfter(now))) {
+        if (survey == null && isVerified) {
+ survey = new SavedSurvey(services.kubernetes, task).read().orElse(null);
+ }
+ if (survey != null && (isVerified || surveyedAt.plus(SURVEY_LIFETIME).isAfter(now))) {
             return survey;
         }
         ImportWork.Builder work = ImportWork.newBuilder().setStep(ImportStep.IMPORT_STEP_READ);
@@ -242,6 +251,7 @@ final class ImportSteps {
                 ImportReport.setContents(status, plan, pass);
             }
             if (!status.obstacles().isEmpty()) {
+                blockedPlan = unlisted.isEmpty() ? null : new Explanation(Reason.BLOCKED, ImportReport.describeObstacles(status));
                 throw new Pending(Reason.BLOCKED, ImportReport.describeObstacles(status));
             }
             if (onlyPlans) {
@@ -344,6 +354,10 @@ final class ImportSteps {
                 work,
                 status.contents() == null ? 0 : status.contents().bytes());
         ImportResult result = job.getImporting();
+        if (job.getState() == JobState.JOB_STATE_DONE && !result.hasPass()) {
+            // The mover has withdrawn a result that was too old.
+            services.movers.cancel(task, job.getId());
+        }
         ImportReport.setObstacles(status, ready.plan, result.getPass());
         if (result.hasPass()) {
             ImportReport.setContents(status, ready.plan, result.getPass());
@@ -364,7 +378,8 @@ final class ImportSteps {
                     Reason.SOURCE_CHANGING,
                     changes + " again; stop all applications that write to the source, and finish again");
         }
-        status.verificationTime(now.truncatedTo(ChronoUnit.SECONDS).toString());
+        new SavedSurvey(services.kubernetes, task).save(source);
+status.verificationTime(now.truncatedTo(ChronoUnit.SECONDS).toString());
         return new Explanation(Reason.COPYING, "the volumes are equal to the buckets, and are being opened");
     }
 
@@ -373,6 +388,10 @@ final class ImportSteps {
         services.movers.cancel(task, jobId(task, false));
         List<StorageUser> users = users(task);
         ImportPlan plan = plan(task, cluster, source, users);
+        if (!plan.blocking().isEmpty()) {
+            ImportReport.setObstacles(status, plan, ImportPass.getDefaultInstance());
+            throw new Pending(Reason.BLOCKED, ImportReport.describeObstacles(status));
+        }
         VolumeImporter volumes = importer(task, cluster);
         awaitAll(plan.buckets().stream()
                 .map(bucket -> Optional.ofNullable(bucket.resource())
@@ -385,18 +404,10 @@ final class ImportSteps {
                 .map(volume -> volumes.open(volume, volume.getSpec(), Map.of()))
                 .toList());
         awaitAll(List.of(new UserImporter(services.kubernetes, task).create(plan.users(), users)));
-        // The settings are read again after a restart, and the source or the cluster may have changed since the
-        // verification.
-        Optional<String> lack = plan.blocking().stream()
-                .map(obstacle -> obstacle.id() + ": " + obstacle.reason())
+        return plan.buckets().stream()
+                .filter(bucket -> bucket.resource() == null)
                 .findFirst()
-                .or(() -> plan.buckets().stream()
-                        .filter(bucket -> bucket.resource() == null)
-                        .map(bucket -> "bucket " + bucket.name() + " has no volume")
-                        .findFirst());
-        return lack.map(what -> new Explanation(
-                        Reason.INCOMPLETE,
-                        "the volumes are open, but something has changed since the last pass: " + what))
+                .map(bucket -> new Explanation(Reason.INCOMPLETE, "the volumes are open, but bucket " + bucket.name() + " has had none since the last pass; import it with another Import"))
                 .orElseGet(() -> new Explanation(Reason.COMPLETE, "imported " + ImportReport.describeContents(status)));
     }
 }

@@ -176,7 +176,7 @@ class ImportIT {
                 "admin user svcacct add old writer --access-key narrow --secret-key secret-of-narrow --policy narrow.json")) {
             minio.mc(command);
         }
-        changes.put("/plain/public/first", 5);
+        old.send("PUT", "/plain/public/first", "x", Map.of());
         old.send("PUT", "/sealed/secret", "a text that is sealed", Map.of());
         // The versions of one key span two pages of a listing.
         putMany("history", 1100, i -> i < 950 ? "many/" + i : "many/last");
