@@ -92,10 +92,10 @@ jobs:
             -Djib.from.platforms=linux/amd64 -Djib.to.image=localhost/moorage:former
           kind load image-archive image/target/moorage-image.tar
           printf '%s\n' E2E_FORMER_IMAGE=localhost/moorage:former "E2E_FORMER_CHART=$PWD/charts/moorage" >>"$GITHUB_ENV"
-      # Five scenarios need more than kind has, and run before a release. Any other skip fails, so that no scenario drops out unnoticed.
+      # Six scenarios need more than kind has, and run before a release. Any other skip fails, so that no scenario drops out unnoticed.
       - run: |
           deploy/e2e.sh "$SCENARIO" || status=$?
-          if [[ ${status:-0} != 77 || ! $SCENARIO =~ ^(capacity|clients|outage|outside|zones)$ ]]; then exit "${status:-0}"; fi
+          if [[ ${status:-0} != 77 || ! $SCENARIO =~ ^(capacity|clients|import|outage|outside|zones)$ ]]; then exit "${status:-0}"; fi
           echo "::warning::the scenario $SCENARIO was skipped; the table says why"
       - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1

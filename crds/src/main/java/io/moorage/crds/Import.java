@@ -59,7 +59,7 @@ public class Import extends MoorageResource<Import.ImportSpec, Import.ImportStat
     public static final String ENDPOINT = "^https?://[^/?#@ ]+(/[^?# ]*)?$";
 
     /** The kinds with which the id of an {@link ImportObstacle} begins. */
-    public static final String OBSTACLE_ID = "^(bucket|volume|setting|object|unreadable|user|rights|space):.+$";
+    public static final String OBSTACLE_ID = "^(bucket|volume|setting|object|etag|unreadable|user|rights|space):.+$";
 
     /** Desired state of an Import. */
     @RecordBuilder

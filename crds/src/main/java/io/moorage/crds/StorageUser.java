@@ -93,6 +93,13 @@ public class StorageUser extends MoorageResource<StorageUser.StorageUserSpec, St
             value = "!has(self.clusterRole) || !has(self.policy) && !has(self.permissionsBoundary)",
             message = "must be left out with policy or permissionsBoundary, which cannot restrict a role",
             fieldPath = ".clusterRole")
+    @ValidationRule(
+            value =
+                    "!has(oldSelf.grants) || size(oldSelf.grants) == 0 || has(self.grants) && size(self.grants) > 0 || !has(self.policy) || !has(oldSelf.policy) || self.policy != oldSelf.policy",
+            message =
+                    "must keep a grant, because a user without one may do all that its policy allows: suspend the user, or grant it Admin for *",
+            fieldPath = ".grants",
+            reason = "FieldValueForbidden")
     public record StorageUserSpec(
             @JsonPropertyDescription("StorageCluster that the user may access. Cannot be changed.")
             @Required

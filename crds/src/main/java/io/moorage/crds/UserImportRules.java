@@ -32,9 +32,14 @@ public interface UserImportRules {
      * @param renamed the new names of buckets, by their names in MinIO
      * @param foreignVolumes volumes of the cluster that do not come from this MinIO. No key gets a right to them
      * @param exportingKeyId of the access key that has fetched the archive. The archive does not name the root user, so this tells it
+     * @param release the date of MinIO's release, such as 2025-01-20; "" if it is not known
      */
     record UserDestination(
-            Reference cluster, Map<String, String> renamed, List<String> foreignVolumes, String exportingKeyId) {}
+            Reference cluster,
+            Map<String, String> renamed,
+            List<String> foreignVolumes,
+            String exportingKeyId,
+            String release) {}
 
     /**
      * @param archive the ZIP file of MinIO's export-iam

@@ -57,6 +57,11 @@ public final class LifecycleEvaluation {
         /** @param key in the bucket; in a snapshot it differs from that of the entry */
         public static Version of(String key, Entry entry) {
             long since = entry.getReplacedAtMs() == 0 ? entry.getModifiedAtMs() : entry.getReplacedAtMs();
+            if (since < entry.getModifiedAtMs()) {
+                // A restore dates the replacement by the next version, which an earlier restore may have written with
+                // an old time.
+                since = Math.max(entry.getModifiedAtMs(), entry.getRestoredAtMs());
+            }
             return new Version(
                     key,
                     EntryEncryption.plainSize(entry),
@@ -131,11 +136,21 @@ public final class LifecycleEvaluation {
         return rules.stream()
                 .filter(rule -> matches(rule, version))
                 .filter(rule -> (rule.hasNoncurrentDays()
-                                ? !now.isBefore(after(version.since(), rule.getNoncurrentDays()))
+                                ? !now.isBefore(noncurrentExpiry(version, rule.getNoncurrentDays()))
                                 : rule.getNewerNoncurrentVersions() > 0)
                         && newerNoncurrent >= rule.getNewerNoncurrentVersions())
                 .findFirst()
                 .map(ExpiryRule::getId);
+    }
+
+    /** As for a current file, the days begin anew if a restore has brought the version back after its expiry, or shortly before. */
+    private Instant noncurrentExpiry(Version version, int days) {
+        Instant due = after(version.since(), days);
+        return version.restored()
+                .filter(restored ->
+                        restored.isAfter(version.since()) && due.isBefore(after(restored, DAYS_AFTER_RESTORE)))
+                .map(restored -> after(restored, days))
+                .orElse(due);
     }
 
     /**

@@ -97,9 +97,7 @@ public final class UsersApi {
                     InternalRequest.conditionOf(exchange, UserInfo.class).ifPresent(check -> check.accept(json(user)));
                     RestrictionsBody.checkFitRole(
                             restrictions.apply(user.restrictions()), role.orElse(user.clusterRole()));
-                    if (!exchange.flag("force")) {
-                        checkKeepsLastGrant(user, body);
-                    }
+                    checkKeepsLastGrant(user, body);
                     exchange.audit().setFormer(json(user));
                 });
         if (!exchange.flag("force")) {
@@ -114,13 +112,14 @@ public final class UsersApi {
     private static void checkKeepsLastGrant(User user, UserInfo.Changes body) {
         if (!user.restrictions().policy().isEmpty()
                 && !user.grants().isEmpty()
-                && body.policy() == null
+                && (body.policy() == null
+                        || body.policy().equals(user.restrictions().policy()))
                 && List.of().equals(body.grants())) {
             throw new Problem(
                     409,
                     "unsafe",
                     "nothing was changed: without grants, user " + user.name() + " may do all that its policy allows;"
-                            + " keep a grant, suspend the user, or repeat with force=true");
+                            + " suspend the user, or if you mean that, give it the grant *:Admin");
         }
     }
 

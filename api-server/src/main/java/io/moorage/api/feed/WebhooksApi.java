@@ -47,6 +47,7 @@ public final class WebhooksApi {
         String keys = body.prefix() == null ? "" : body.prefix();
         VolumeRef volume = volumes.find(exchange, exchange.pathParam("volume"), keys);
         exchange.authorizer().checkHasNoSessionPolicy();
+        exchange.authorizer().checkOwnPoliciesAllow("s3:PutBucketNotification", Scope.bucket(volume.name(), ""));
         if (body.since() != null && !body.since().equals("now")) {
             // Past changes name deleted keys.
             exchange.authorizer().requireGrants();

@@ -364,6 +364,13 @@ public final class Authorizer {
                         .collect(Collectors.joining(" and the ")));
     }
 
+    /** @throws Problem 403 if the own policies of the users refuse an action for which the route asks no grant */
+    public void checkOwnPoliciesAllow(String action, Scope scope) {
+        if (withinOwnPolicies(action, scope).isEmpty()) {
+            throw denial(implied(action), scope, remember(refusalByOwnPolicies(action, scope), scope.toString()));
+        }
+    }
+
     /** The decision that the audit log shows: the denial, or else the last one. */
     public Decision lastDecision() {
         return last;

@@ -1,6 +1,5 @@
 package io.moorage.cli.commands;
 
-import io.moorage.protocol.errors.Reason;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -16,6 +15,7 @@ import io.moorage.crds.Moorage;
 import io.moorage.crds.ValidationRules;
 import io.moorage.objectstore.TargetLocation.Credential;
 import io.moorage.protocol.config.UserText;
+import io.moorage.protocol.errors.Reason;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -132,7 +132,8 @@ public final class ImportCommand extends CliCommand {
                 resource.withObject("/spec"),
                 former.map(found -> found.path("spec")).orElse(resource.path("spec")),
                 secret);
-        Reason reason = former.map(found -> LocalClusterClient.reason(found, Moorage.READY)).orElse(Reason.UNKNOWN);
+        Reason reason = former.map(found -> LocalClusterClient.reason(found, Moorage.READY))
+                .orElse(Reason.UNKNOWN);
         if (!isVerified && (reason == Reason.PLANNED || ImportWait.FAILURES.contains(reason))) {
             // A new resource tries at once, and reads the source anew.
             cluster.delete(resource);

@@ -102,7 +102,13 @@ final class ImportWait {
                             + Plurals.count(contents.path("objects").asLong(), "object") + ", "
                             + ByteSize.format(contents.path("bytes").asLong()) + " and "
                             + Plurals.count(contents.path("users").asLong(), "user"));
-            session.info("their volumes are: " + String.join(", ", status.path("volumes").valueStream().map(JsonNode::asText).toList()));
+            session.info("their volumes are: "
+                    + String.join(
+                            ", ",
+                            status.path("volumes")
+                                    .valueStream()
+                                    .map(JsonNode::asText)
+                                    .toList()));
         }
         long expiring = contents.path("expiringVersions").asLong();
         if (expiring > 0 && said.add("expiring " + expiring)) {
@@ -159,7 +165,9 @@ final class ImportWait {
                 ExitCode.CONFLICT,
                 "the import made its last pass at "
                         + status.path("verificationTime").asText() + ", and never changes its volumes again; "
- + (status.has("completionTime") ? "to import other buckets, add --bucket and another --name" : "complete it with --finish"));
+                        + (status.has("completionTime")
+                                ? "to import other buckets, add --bucket and another --name"
+                                : "complete it with --finish"));
     }
 
     ExitCode cancel(Optional<JsonNode> former) throws IOException {

@@ -60,8 +60,8 @@ public final class ImportJob implements Job {
     private @Nullable Attempt attempt;
     private @Nullable SettingsReader settings;
     private Instant passBegan = Instant.EPOCH;
-private @Nullable Instant failingSince;
-private volatile Instant passEnded = Instant.EPOCH;
+    private @Nullable Instant failingSince;
+    private volatile Instant passEnded = Instant.EPOCH;
     private volatile @Nullable PassTally tally;
     private volatile String bucket;
     private volatile ImportResult result;
@@ -95,13 +95,13 @@ private volatile Instant passEnded = Instant.EPOCH;
     public Next step(Pace pace) throws IOException, InterruptedException {
         boolean isNewAttempt = attempt == null;
         Attempt open = open();
-        if (work.getStep() == ImportStep.IMPORT_STEP_READ) {
-            return readSettings(open.source);
-        }
-        if (tally == null && !isUpgraded()) {
+        if (tally == null && settings == null && !isUpgraded()) {
             return Next.waiting(
                     "not all groups have store format " + StoreFormat.IMPORTS + " yet; see storage.max-format",
                     Duration.ofSeconds(2));
+        }
+        if (work.getStep() == ImportStep.IMPORT_STEP_READ) {
+            return readSettings(open.source);
         }
         PassTally total = tally == null ? beginPass() : tally;
         if (failingSince != null && work.getStep() == ImportStep.IMPORT_STEP_FINISH && isStale(failingSince)) {
@@ -127,10 +127,10 @@ private volatile Instant passEnded = Instant.EPOCH;
     }
 
     private boolean isStale(Instant time) {
- return time.plus(MAX_BREAK).isBefore(cluster.clock().instant());
-}
+        return time.plus(MAX_BREAK).isBefore(cluster.clock().instant());
+    }
 
-/** An earlier format neither fences a volume nor keeps the ids of versions. */
+    /** An earlier format neither fences a volume nor keeps the ids of versions. */
     private boolean isUpgraded() {
         return cluster.describe().groups().stream()
                 .allMatch(group -> group.description().getStoreFormat() >= StoreFormat.IMPORTS);
@@ -185,7 +185,7 @@ private volatile Instant passEnded = Instant.EPOCH;
             work.getBucketsList().forEach(each -> target(each).writer().discardParts());
         }
         series.add(pass);
-passEnded = cluster.clock().instant();
+        passEnded = cluster.clock().instant();
         result = result.toBuilder()
                 .setPass(pass)
                 .setPasses(result.getPasses() + 1)

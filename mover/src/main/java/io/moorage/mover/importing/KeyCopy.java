@@ -1,7 +1,5 @@
 package io.moorage.mover.importing;
 
-import io.moorage.protocol.v1.ErrorCode;
-import java.util.Objects;
 import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.admin.lifecycle.ObjectRecords;
 import io.moorage.client.MoorageException;
@@ -13,6 +11,7 @@ import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.errors.Reasons;
 import io.moorage.protocol.v1.Entry;
+import io.moorage.protocol.v1.ErrorCode;
 import io.moorage.protocol.v1.RetentionMode;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -20,6 +19,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -38,9 +38,8 @@ final class KeyCopy {
     private final PassContext context;
     private final List<SourceVersion> wanted;
 
-/** Into {@link #wanted}, by id. */
-private final Map<String, Integer> indexes = new HashMap<>();
-
+    /** Into {@link #wanted}, by id. */
+    private final Map<String, Integer> indexes = new HashMap<>();
 
     /** The key of the entries, which differs from that of the source under a renamed prefix, and for some keys that end with a slash. */
     private final String key;
@@ -226,19 +225,17 @@ private final Map<String, Integer> indexes = new HashMap<>();
         }
         if (!head.traits().hasSameChangingParts(entry, context.nowMs())) {
             try {
- writer.amend(entry, head.traits(), context.nowMs());
- hasChanged = true;
- } catch (MoorageException e) {
- if (e.code() == ErrorCode.ERROR_CODE_LOCKED) {
- throw new Unportable("has a weaker lock than its copy: " + e.getMessage());
- }
- throw e;
- }
+                writer.amend(entry, head.traits(), context.nowMs());
+                hasChanged = true;
+            } catch (MoorageException e) {
+                if (e.code() == ErrorCode.ERROR_CODE_LOCKED) {
+                    throw new Unportable("has a weaker lock than its copy: " + e.getMessage());
+                }
+                throw e;
+            }
         }
         return true;
     }
-
-    
 
     private void removeFrom(VersionWriter writer, int first) throws Unportable {
         List<Entry> doomed = new ArrayList<>(kept.subList(first, kept.size()).reversed());
@@ -308,7 +305,12 @@ private final Map<String, Integer> indexes = new HashMap<>();
 
     private VerifiedContent open(SourceVersion version) throws IOException {
         boolean acceptsOtherEtag = tally.skips(context.idOf("etag", version.key()));
-        return new VerifiedContent(context.objects(), version, context.isThorough() && version.details().isEmpty(), acceptsOtherEtag, context.pace());
+        return new VerifiedContent(
+                context.objects(),
+                version,
+                context.isThorough() && version.details().isEmpty(),
+                acceptsOtherEtag,
+                context.pace());
     }
 
     /** Reports a failure that the user skips, and throws any other. */

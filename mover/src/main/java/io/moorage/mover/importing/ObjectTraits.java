@@ -124,7 +124,8 @@ record ObjectTraits(
     /** Returns the attributes for the headers and the tags. */
     List<MetadataItem> attributes() {
         List<MetadataItem> attributes = items(headers);
-        attributes.addAll(items(tags.isEmpty() ? Map.of() : Map.of(ObjectRecords.TAGS, ObjectRecords.encodeTags(tags))));
+        attributes.addAll(
+                items(tags.isEmpty() ? Map.of() : Map.of(ObjectRecords.TAGS, ObjectRecords.encodeTags(tags))));
         return attributes;
     }
 
@@ -167,7 +168,8 @@ record ObjectTraits(
 
     boolean hasSameTagsAndClass(Entry entry) {
         return tags.equals(ObjectRecords.tags(entry))
-                && headers.getOrDefault(ColdPlaces.STORAGE_CLASS, ObjectRecords.STANDARD).equals(ObjectRecords.storageClass(entry));
+                && headers.getOrDefault(ColdPlaces.STORAGE_CLASS, ObjectRecords.STANDARD)
+                        .equals(ObjectRecords.storageClass(entry));
     }
 
     /** A retention that has ended counts as none, because no command can set it afterwards. */

@@ -5,7 +5,6 @@ import io.moorage.admin.jobs.Skips;
 import io.moorage.objectstore.S3Source;
 import io.moorage.objectstore.S3Source.SourceReply;
 import io.moorage.objectstore.S3Source.SourceRequest;
-import io.moorage.protocol.errors.Reasons;
 import io.moorage.protocol.v1.ImportBucket;
 import io.moorage.protocol.v1.ImportWork;
 import io.moorage.protocol.v1.SourceSurvey;
@@ -17,6 +16,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /** Reads the names and settings of a source's buckets, and the users of a MinIO, one bucket in each step. Not thread-safe. */
@@ -41,6 +41,8 @@ final class SettingsReader {
             "replication",
             "acl",
             "logging");
+
+    private static final Pattern RELEASE = Pattern.compile("\"version\":\"(\\d{4}-\\d\\d-\\d\\d)T");
 
     private final ImportWork work;
     private final SourceSurvey.Builder settings = SourceSurvey.newBuilder();
@@ -162,6 +164,13 @@ final class SettingsReader {
         SourceReply reply = source.read(admin("export-iam", Map.of()));
         if (reply.isSuccess()) {
             settings.setUsers(ByteString.readFrom(reply.body()));
+            String info =
+                    new String(source.read(admin("info", Map.of())).body().readAllBytes(), StandardCharsets.UTF_8);
+            RELEASE.matcher(info)
+                    .results()
+                    .map(found -> found.group(1))
+                    .max(String::compareTo)
+                    .ifPresent(settings::setMinioRelease);
         } else {
             settings.setUsersRefusal("it answers " + reply.describe());
         }

@@ -166,7 +166,9 @@ record SourceListing(ImportBucket bucket, String prefix, boolean isMinio) {
                 isMarker ? "" : SourceVersion.unquoted(item.text("ETag")),
                 isMarker ? 0 : Long.parseLong(item.text("Size")),
                 // Releases of MinIO that list no element Internal may list no tags either.
- item.child("UserMetadata").filter(any -> isMinio && item.child("Internal").isPresent()).map(metadata -> details(metadata, item)));
+                item.child("UserMetadata")
+                        .filter(any -> isMinio && item.child("Internal").isPresent())
+                        .map(metadata -> details(metadata, item)));
     }
 
     private static ListedDetails details(SourceXml metadata, SourceXml item) {

@@ -35,22 +35,27 @@ final class VerifiedContent implements LongContent, Closeable {
         private static final long serialVersionUID = 1L;
 
         WrongBytes() {
-            super("does not have the bytes that its ETag or checksum describes, so it is damaged at the source");
+            super(
+                    "does not have the bytes that its ETag or checksum describes, so it is probably damaged at the source; to take the bytes as they are, skip it with etag: in place of object:");
         }
     }
 
     private final SourceObjects objects;
     private final SourceVersion version;
     private final Pace pace;
+    private final boolean acceptsOtherEtag;
     private final SourceHead head;
     private final List<Long> partSizes;
     private @Nullable SourceReply pending;
-    private @Nullable ContentCheck passed;
+    private @Nullable EtagCheck passed;
 
-    VerifiedContent(SourceObjects objects, SourceVersion version, boolean asksForTags, Pace pace) throws IOException {
+    VerifiedContent(
+            SourceObjects objects, SourceVersion version, boolean asksForTags, boolean acceptsOtherEtag, Pace pace)
+            throws IOException {
         this.objects = objects;
         this.version = version;
         this.pace = pace;
+        this.acceptsOtherEtag = acceptsOtherEtag;
         SourceReply reply = version.size() <= MAX_AT_ONCE_BYTES ? objects.open(version) : null;
         try {
             head = reply == null ? objects.head(version, asksForTags) : objects.describe(version, reply, asksForTags);
@@ -69,7 +74,7 @@ final class VerifiedContent implements LongContent, Closeable {
     }
 
     /** Returns the check of the bytes, once a stream has returned them all. */
-    ContentCheck passedCheck() {
+    EtagCheck passedCheck() {
         return Objects.requireNonNull(passed, "the content has not been verified");
     }
 
@@ -85,7 +90,7 @@ final class VerifiedContent implements LongContent, Closeable {
 
     @Override
     public InputStream open(long offset, StoredBytes stored) throws IOException {
-        ContentCheck check = new ContentCheck(head, size(), partSizes);
+        EtagCheck check = new EtagCheck(head, size(), partSizes);
         stored.transferTo(check);
         if (offset == size()) {
             verify(check);
@@ -109,18 +114,19 @@ final class VerifiedContent implements LongContent, Closeable {
         }
     }
 
-    private void verify(ContentCheck check) throws IOException {
-        ContentCheck.Verdict verdict = check.verdict();
-        if (verdict == ContentCheck.Verdict.UNKNOWN && size() > 0) {
-            ContentCheck second = new ContentCheck(head, size(), partSizes);
+    private void verify(EtagCheck check) throws IOException {
+        EtagCheck.Verdict verdict = check.verdict();
+        if (verdict != EtagCheck.Verdict.RIGHT && size() > 0) {
+            if (verdict == EtagCheck.Verdict.WRONG && !acceptsOtherEtag) {
+                throw new WrongBytes();
+            }
+            EtagCheck second = new EtagCheck(head, size(), partSizes);
             try (InputStream again = new Download(null, 0, second, false)) {
                 drain(again);
             }
             if (!second.computedEtag().equals(check.computedEtag())) {
                 throw new WrongBytes();
             }
-        } else if (verdict == ContentCheck.Verdict.WRONG && size() > 0) {
-            throw new WrongBytes();
         }
         passed = check;
     }
@@ -134,12 +140,12 @@ final class VerifiedContent implements LongContent, Closeable {
 
     /** Continues at its position after a broken connection. */
     private final class Download extends InputStream {
-        private final ContentCheck check;
+        private final EtagCheck check;
         private final boolean verifies;
         private @Nullable SourceReply reply;
         private long position;
 
-        Download(@Nullable SourceReply reply, long position, ContentCheck check, boolean verifies) {
+        Download(@Nullable SourceReply reply, long position, EtagCheck check, boolean verifies) {
             this.reply = reply;
             this.position = position;
             this.check = check;

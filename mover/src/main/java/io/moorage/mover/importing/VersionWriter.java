@@ -1,6 +1,5 @@
 package io.moorage.mover.importing;
 
-import io.moorage.protocol.ColdPlaces;
 import com.google.protobuf.ByteString;
 import io.moorage.admin.checksum.ContentFacts;
 import io.moorage.admin.lifecycle.ObjectRecords;
@@ -10,6 +9,7 @@ import io.moorage.client.PutOptions;
 import io.moorage.client.VersionedStore.DirectoryOptions;
 import io.moorage.client.form.ClusterKeys;
 import io.moorage.client.volume.VolumeStore;
+import io.moorage.protocol.ColdPlaces;
 import io.moorage.protocol.EntryEncryption;
 import io.moorage.protocol.StoreLimits;
 import io.moorage.protocol.VersionIds;
@@ -132,7 +132,7 @@ final class VersionWriter {
                                 "is encrypted, and the cluster has no key for SSE-S3; see `moorage status`"));
     }
 
-    private static List<Digest> digests(ContentCheck check) {
+    private static List<Digest> digests(EtagCheck check) {
         return check.wholeMd5().stream()
                 .map(md5 -> Digest.newBuilder()
                         .setAlgorithm(ObjectRecords.MD5)
@@ -143,7 +143,7 @@ final class VersionWriter {
 
     private static List<MetadataItem> attributes(VerifiedContent content, String keyName, boolean isDirectory) {
         List<MetadataItem> attributes = content.traits().attributes();
-        ContentCheck check = content.passedCheck();
+        EtagCheck check = content.passedCheck();
         // A directory has no digest from which its ETag could follow.
         ContentFacts facts = isDirectory && check.facts().etag().isEmpty()
                 ? check.facts().withEtag(check.computedEtag())
@@ -174,12 +174,15 @@ final class VersionWriter {
     void amend(Entry entry, ObjectTraits traits, long nowMs) {
         VersionSelector selector = VersionIds.selector(VersionIds.of(entry));
         if (!traits.hasSameTagsAndClass(entry)) {
- List<String> names = List.of(ObjectRecords.TAGS, ColdPlaces.STORAGE_CLASS);
+            List<String> names = List.of(ObjectRecords.TAGS, ColdPlaces.STORAGE_CLASS);
             store.versions()
                     .setAttributes(
                             entry.getKey(),
                             selector,
-                            traits.attributes().stream().filter(item -> names.contains(item.getName())).toList(), names,
+                            traits.attributes().stream()
+                                    .filter(item -> names.contains(item.getName()))
+                                    .toList(),
+                            names,
                             Precondition.getDefaultInstance(),
                             call);
         }

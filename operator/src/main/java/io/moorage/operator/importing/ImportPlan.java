@@ -29,9 +29,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -61,6 +63,9 @@ final class ImportPlan {
             Map<String, String> renamedPrefixes,
             @Nullable Volume resource,
             boolean isPlaced) {}
+
+    /** Finds a resource that tells the keys of a bucket apart, in contrast to BUCKET, BUCKET* and all keys of a bucket. */
+    private static final Pattern SELECTS_KEYS = Pattern.compile("arn:aws:s3:::(?![^\"/*]*[*]?(/[*])?\")");
 
     private final Import task;
     private final Skips skips;
@@ -121,37 +126,56 @@ final class ImportPlan {
                         .clusterRef(task.getSpec().clusterRef())
                         .replicas(DesiredNodes.defaultReplicas(present.cluster))
                         .build();
+        // A refusal counts as a document that cannot be read, for which the rules choose the state that protects most.
+        Map<String, String> documents = new HashMap<>(bucket.getDocumentsMap());
+        documents.putAll(bucket.getRefusalsMap());
         ImportedBucket settings = rules.translate(
-                new SourceBucket(name, source.getMinio(), bucket.getDocumentsMap()),
+                new SourceBucket(name, source.getMinio(), documents),
                 new Destination(
                         conflict.isEmpty() ? volume : name,
                         defaults,
                         Set.copyOf(source.getKeyNamesList()),
                         Set.copyOf(source.getNotificationTargetsList())));
-        settings.obstacles().forEach(this::add);
+        for (ImportObstacle obstacle : settings.obstacles()) {
+            String refusal = bucket.getRefusalsOrDefault(
+                    obstacle.id().substring(obstacle.id().indexOf('/') + 1), "");
+            add(
+                    obstacle.id(),
+                    (refusal.isEmpty()
+                                    ? ""
+                                    : "The source answers " + refusal + ", so use a key that may read this setting. ")
+                            + obstacle.reason());
+        }
         notes.addAll(settings.notes());
-        new TreeSet<>(bucket.getRefusalsMap().keySet())
-                .forEach(
-                        setting -> add(
-                                "setting:" + name + "/" + setting,
-                                "the source answers " + bucket.getRefusalsOrThrow(setting)
-                                        + "; use a key that may read this setting. Skipping treats the bucket as if it had none"));
+        if (!source.getMinio()) {
+            checkPublic(name, settings);
+        }
         Map<String, String> prefixes = renames.ofPrefixes(name);
         if (!prefixes.isEmpty()) {
-            checkRenamedKeys(name, settings.finished(), source.getMinio());
+            checkRenamedKeys(name, settings.finished());
         }
         buckets.add(new PlannedBucket(name, volume, settings, prefixes, own, conflict.isEmpty()));
     }
 
     /** Policies and rules select keys by their prefixes, and a rename could move keys into an Allow or an expiry, or out of a Deny. */
-    private void checkRenamedKeys(String bucket, VolumeSpec finished, boolean hasUsers) {
+    private void checkRenamedKeys(String bucket, VolumeSpec finished) {
         if (finished.policy() != null || !finished.lifecycle().isEmpty()) {
             add(
                     "setting:" + bucket + "/rename",
                     "the bucket's policy and lifecycle rules will apply to the renamed keys by their new names; check them, and skip this");
         }
-        if (hasUsers) {
-            notes.add("The policies of users apply to the renamed keys of bucket " + bucket + " by their new names.");
+    }
+
+    /** The S3 API does not show whether an account or a cluster blocks public access, which overrules the policies of its buckets. */
+    private void checkPublic(String bucket, ImportedBucket settings) {
+        VolumeSpec spec = settings.finished();
+        boolean isBlocked = spec.s3() != null
+                && spec.s3().publicAccessBlock() != null
+                && spec.s3().publicAccessBlock().restrictPublicBuckets();
+        if (!isBlocked && !Objects.equals(spec.policy(), settings.whileCopying().policy())) {
+            add(
+                    "setting:" + bucket + "/public",
+                    "the policy allows something to everybody, which the source may block for all its buckets; remove that statement, or skip this to let it take effect");
         }
     }
 
@@ -215,9 +239,10 @@ final class ImportPlan {
             try {
                 UserDestination destination = new UserDestination(
                         task.getSpec().clusterRef(),
-                        renames.ofBuckets(),
+                        allRenames(present),
                         foreignVolumes(present),
-                        source.getAccessKeyId());
+                        source.getAccessKeyId(),
+                        source.getMinioRelease());
                 addUsers(rules.translate(source.getUsers().toByteArray(), destination), present);
             } catch (IOException e) {
                 add(Skips.ALL_USERS, "the users cannot be read: " + Reasons.of(e) + ". Skipping leaves out all users");
@@ -225,12 +250,31 @@ final class ImportPlan {
         }
     }
 
+    /** An earlier import from the same source may have renamed other buckets, and the users' policies name those too. */
+    private Map<String, String> allRenames(ClusterContents present) {
+        Map<String, String> names = renames.ofBuckets();
+        String prefix = origin(task, "");
+        for (Volume volume : present.volumes) {
+            String from = CustomResources.annotations(volume).getOrDefault(VolumeMarks.IMPORTED_FROM, "");
+            if (from.startsWith(prefix) && buckets.stream().noneMatch(bucket -> from.equals(prefix + bucket.name))) {
+                names.put(from.substring(prefix.length()), nameOf(volume));
+            }
+        }
+        names.entrySet().removeIf(name -> name.getKey().equals(name.getValue()));
+        return names;
+    }
+
+    /** A volume from this source counts only under the name that the users' policies get for its bucket. */
     private List<String> foreignVolumes(ClusterContents present) {
         Set<String> names = new TreeSet<>(present.storedNames);
         names.remove("system");
+        Map<String, String> newNames = allRenames(present);
         for (Volume volume : present.volumes) {
             String from = CustomResources.annotations(volume).getOrDefault(VolumeMarks.IMPORTED_FROM, "");
-            if (isFilled(volume) || from.startsWith(origin(task, ""))) {
+            String bucket = from.startsWith(origin(task, ""))
+                    ? from.substring(origin(task, "").length())
+                    : "";
+            if (isFilled(volume) || newNames.getOrDefault(bucket, bucket).equals(nameOf(volume))) {
                 names.remove(nameOf(volume));
             } else if (volume.getSpec().clusterRef().equals(task.getSpec().clusterRef())) {
                 names.add(nameOf(volume));
@@ -265,6 +309,17 @@ final class ImportPlan {
                 add(id, "the key is left out");
             } else {
                 users.add(user);
+            }
+        }
+        boolean selectsKeys = users.stream()
+                .anyMatch(user -> SELECTS_KEYS
+                        .matcher(user.spec().policy() + user.spec().permissionsBoundary())
+                        .find());
+        for (PlannedBucket bucket : buckets) {
+            if (selectsKeys && !bucket.renamedPrefixes.isEmpty()) {
+                add(
+                        "setting:" + bucket.name + "/rename-for-users",
+                        "some users' policies select keys, and will apply to the renamed ones by their new names; check them, and skip this");
             }
         }
     }

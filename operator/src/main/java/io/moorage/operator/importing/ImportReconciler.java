@@ -1,9 +1,9 @@
 package io.moorage.operator.importing;
 
-import com.google.common.collect.Sets;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.google.common.base.Suppliers;
+import com.google.common.collect.Sets;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientException;
 import io.javaoperatorsdk.operator.api.config.informer.Informer;
@@ -168,7 +168,9 @@ public final class ImportReconciler implements Reconciler<Import> {
 
     /** Returns the reasons that waiting does not resolve. */
     private static Set<Reason> stalled(Import task, boolean isVerified) {
-        return task.getSpec().stage() == ImportStage.FINISH && !isVerified ? Sets.union(STALLED, Set.of(Reason.COPY_FAILED)) : STALLED;
+        return task.getSpec().stage() == ImportStage.FINISH && !isVerified
+                ? Sets.union(STALLED, Set.of(Reason.COPY_FAILED))
+                : STALLED;
     }
 
     private Explanation advance(Import task, ImportSteps steps, ImportStatusBuilder status) {
@@ -207,9 +209,9 @@ public final class ImportReconciler implements Reconciler<Import> {
                 return new Explanation(Reason.COPYING, "a resource has changed meanwhile");
             }
             if (e.getCode() / 100 != 4 || e.getCode() == TOO_MANY_REQUESTS) {
- throw e;
- }
-return new Explanation(Reason.COPY_FAILED, "Kubernetes refuses a step: " + Reasons.of(e));
+                throw e;
+            }
+            return new Explanation(Reason.COPY_FAILED, "Kubernetes refuses a step: " + Reasons.of(e));
         }
     }
 
@@ -220,7 +222,7 @@ return new Explanation(Reason.COPY_FAILED, "Kubernetes refuses a step: " + Reaso
                         ? QUICK_POLL
                         : POLL;
             case CAUGHT_UP, BLOCKED -> ROUTINE;
-case COMPLETE, INCOMPLETE -> QUICK_POLL;
+            case COMPLETE, INCOMPLETE -> QUICK_POLL;
             default -> RETRY;
         };
     }

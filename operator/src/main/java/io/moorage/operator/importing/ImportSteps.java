@@ -111,9 +111,9 @@ final class ImportSteps {
     /** Does what is possible now, writes its findings into the status, and returns the state of the import. */
     Explanation next(Import task, StorageCluster cluster, ImportStatusBuilder status, Instant now) throws IOException {
         if (blockedPlan != null) {
- return blockedPlan;
- }
-try {
+            return blockedPlan;
+        }
+        try {
             boolean isVerified = status.verificationTime() != null;
             SourceSurvey source = survey(task, cluster, isVerified, now);
             if (isVerified) {
@@ -142,9 +142,9 @@ try {
     private SourceSurvey survey(Import task, StorageCluster cluster, boolean isVerified, Instant now)
             throws IOException, Pending {
         if (survey == null && isVerified) {
- survey = new SavedSurvey(services.kubernetes, task).read().orElse(null);
- }
- if (survey != null && (isVerified || surveyedAt.plus(SURVEY_LIFETIME).isAfter(now))) {
+            survey = new SavedSurvey(services.kubernetes, task).read().orElse(null);
+        }
+        if (survey != null && (isVerified || surveyedAt.plus(SURVEY_LIFETIME).isAfter(now))) {
             return survey;
         }
         ImportWork.Builder work = ImportWork.newBuilder().setStep(ImportStep.IMPORT_STEP_READ);
@@ -251,7 +251,9 @@ try {
                 ImportReport.setContents(status, plan, pass);
             }
             if (!status.obstacles().isEmpty()) {
-                blockedPlan = unlisted.isEmpty() ? null : new Explanation(Reason.BLOCKED, ImportReport.describeObstacles(status));
+                blockedPlan = unlisted.isEmpty()
+                        ? null
+                        : new Explanation(Reason.BLOCKED, ImportReport.describeObstacles(status));
                 throw new Pending(Reason.BLOCKED, ImportReport.describeObstacles(status));
             }
             if (onlyPlans) {
@@ -379,7 +381,7 @@ try {
                     changes + " again; stop all applications that write to the source, and finish again");
         }
         new SavedSurvey(services.kubernetes, task).save(source);
-status.verificationTime(now.truncatedTo(ChronoUnit.SECONDS).toString());
+        status.verificationTime(now.truncatedTo(ChronoUnit.SECONDS).toString());
         return new Explanation(Reason.COPYING, "the volumes are equal to the buckets, and are being opened");
     }
 
@@ -407,7 +409,10 @@ status.verificationTime(now.truncatedTo(ChronoUnit.SECONDS).toString());
         return plan.buckets().stream()
                 .filter(bucket -> bucket.resource() == null)
                 .findFirst()
-                .map(bucket -> new Explanation(Reason.INCOMPLETE, "the volumes are open, but bucket " + bucket.name() + " has had none since the last pass; import it with another Import"))
+                .map(bucket -> new Explanation(
+                        Reason.INCOMPLETE,
+                        "the volumes are open, but bucket " + bucket.name()
+                                + " has had none since the last pass; import it with another Import"))
                 .orElseGet(() -> new Explanation(Reason.COMPLETE, "imported " + ImportReport.describeContents(status)));
     }
 }

@@ -36,7 +36,8 @@ record SavedSurvey(KubernetesClient kubernetes, Import task) {
         }
         delete();
         if (bytes.size() <= MAX_BYTES) {
-            kubernetes.resource(new SecretBuilder()
+            kubernetes
+                    .resource(new SecretBuilder()
                             .withNewMetadata()
                             .withName(name())
                             .withNamespace(task.getMetadata().getNamespace())
@@ -58,7 +59,8 @@ record SavedSurvey(KubernetesClient kubernetes, Import task) {
         if (saved == null) {
             return Optional.empty();
         }
-        try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(Base64.getDecoder().decode(saved.getData().getOrDefault(ENTRY, ""))))) {
+        try (InputStream in = new GZIPInputStream(new ByteArrayInputStream(
+                Base64.getDecoder().decode(saved.getData().getOrDefault(ENTRY, ""))))) {
             return Optional.of(SourceSurvey.parseFrom(in));
         }
     }
@@ -68,7 +70,10 @@ record SavedSurvey(KubernetesClient kubernetes, Import task) {
     }
 
     private Resource<Secret> secret() {
-        return kubernetes.secrets().inNamespace(task.getMetadata().getNamespace()).withName(name());
+        return kubernetes
+                .secrets()
+                .inNamespace(task.getMetadata().getNamespace())
+                .withName(name());
     }
 
     private String name() {

@@ -19,6 +19,7 @@ import io.moorage.operator.common.StatusConditions;
 import io.moorage.operator.importing.ImportPlan.PlannedBucket;
 import io.moorage.protocol.GroupId;
 import io.moorage.protocol.v1.Consistency;
+import io.moorage.protocol.v1.VolumeUsage;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +51,13 @@ record VolumeImporter(KubernetesClient kubernetes, MoorageClient client, Storage
             kubernetes.resource(volume).create();
             return Optional.of("volume " + bucket.volume() + " is being created");
         }
+        if (!CustomResources.annotations(present).containsKey(VolumeMarks.IMPORTED_FROM)) {
+            Optional<String> obstacle =
+                    awaitFence(present, ImportFences.of(present)).or(() -> findContent(present));
+            if (obstacle.isPresent()) {
+                return obstacle;
+            }
+        }
         // The quotas of a Volume that its user has made stay.
         VolumeSpec wanted = VolumeSpecBuilder.builder(bucket.settings().whileCopying())
                 .size(present.getSpec().size())
@@ -62,6 +70,14 @@ record VolumeImporter(KubernetesClient kubernetes, MoorageClient client, Storage
             return update(present, wanted, annotations);
         }
         return awaitFence(present, ImportFences.of(present));
+    }
+
+    /** Before store format 20, clients could write to a volume although its user had annotated it. */
+    private Optional<String> findContent(Volume volume) {
+        VolumeUsage usage = client.store(locate(volume)).replication().read().getUsage();
+        return Optional.of("volume " + volume.getMetadata().getName() + " is not empty; remove its annotation "
+                        + VolumeMarks.IMPORT)
+                .filter(any -> usage.getEntries() + usage.getKeptVersions() > 0);
     }
 
     /** Gives a Volume its final settings, and lets clients write. */

@@ -118,7 +118,8 @@ class MinioRightsTest {
                 .orElseThrow()
                 .translate(
                         Files.readAllBytes(minio.home.resolve("old-iam-info.zip")),
-                        new UserDestination(new Reference("local"), RENAMED, List.of(FOREIGN), root.keyId()));
+                        new UserDestination(
+                                new Reference("local"), RENAMED, List.of(FOREIGN), root.keyId(), "2025-01-20"));
         assertThat(imported.users()).as("%s", imported.obstacles()).hasSize(DrawnIam.USERS + DrawnIam.SERVICE_ACCOUNTS);
         List<String> inexact =
                 imported.obstacles().stream().map(ImportObstacle::id).toList();

@@ -111,11 +111,6 @@ class UserPoliciesTest {
                             .statusCode(),
                     rest.send("GET", "/changes/" + volume + "?since=now&prefix=" + directory, null)
                             .statusCode(),
-                    rest.send("PUT", "/changes/" + volume + "/webhooks/w", """
-                            {"url": "%s/health", "secret": "0123456789abcdef", "prefix": "%sidle/"}""".formatted(S3Fixture.api(), directory))
-                            .statusCode(),
-                    rest.send("DELETE", "/changes/" + volume + "/webhooks/w", null)
-                            .statusCode(),
                     rest.send("DELETE", files + "/" + directory + "sub/?recursive=true", null)
                             .statusCode());
             assertThat(answers)
@@ -148,6 +143,17 @@ class UserPoliciesTest {
         RestClient rest = rest(add(ALL.replace("}", ", 'Condition': {'StringLike': {'s3:prefix': 'docs/*'}}}"), ""));
         assertStatus(rest.send("GET", files + "?prefix=docs/", null), 200);
         assertStatus(rest.send("GET", "/kv/" + volume + "?prefix=docs/", null), 403);
+    }
+
+    @Test
+    void aWebhookNeedsTheActionForNotifications() throws Exception {
+        String address = "/changes/" + volume + "/webhooks/w";
+        String webhook = """
+                {"url": "%s/health", "secret": "0123456789abcdef", "prefix": "docs/idle/"}""".formatted(S3Fixture.api());
+        assertStatus(rest(add(DOCS, "")).send("PUT", address, webhook), 403);
+        RestClient allowed = rest(add(ALL, ""));
+        assertThat(allowed.send("PUT", address, webhook).statusCode()).isLessThan(300);
+        assertThat(allowed.send("DELETE", address, null).statusCode()).isLessThan(300);
     }
 
     @Test
@@ -267,7 +273,7 @@ class UserPoliciesTest {
         assertStatus(admin.send("PATCH", address, "{\"policy\": \" \"}"), 400);
         assertStatus(admin.send("PATCH", address, "{\"expirationTime\": \"tomorrow\"}"), 400);
         assertStatus(admin.send("PATCH", address, "{\"grants\": []}"), 409);
-        assertStatus(admin.send("PATCH", address + "?force=true", "{\"grants\": []}"), 200);
+        assertStatus(admin.send("PATCH", address + "?force=true", "{\"grants\": []}"), 409);
 
         RestClient rest = rest(add(ALL + ", {'Effect': 'Maybe'}", "", AccessGrant.EVERYTHING));
         assertThat(RestClient.text(rest.send("GET", files + "/docs/a", null))).contains("which is not valid");

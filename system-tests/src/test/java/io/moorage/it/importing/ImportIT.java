@@ -346,6 +346,31 @@ class ImportIT {
     }
 
     @Test
+    void aCopyThatCannotBeReadAgainStaysAndLaterVersionsArrive() throws Exception {
+        old.send("PUT", "/archive");
+        changes.setVersioning("archive", "Enabled");
+        String first = old.send("PUT", "/archive/a", "first", Map.of())
+                .headers()
+                .firstValue("x-amz-version-id")
+                .orElseThrow();
+        runFor(0, "archive", "");
+        minio.mc("tag set old/archive/a k=v");
+        old.send("PUT", "/archive/a", "second", Map.of());
+        old.send("PUT", "/archive/b", "b", Map.of());
+        source.faults = line -> line.contains(first) && !line.contains("tagging")
+                ? SourceFault.ERROR
+                : line.startsWith("GET /archive/b?versionId") ? SourceFault.DAMAGE : SourceFault.NONE;
+
+        assertThat(runFor(0, "archive", "--finish --skip unreadable:archive/a --skip etag:archive/b"))
+                .contains("skipped   unreadable:archive/a");
+        assertThat(admin.send("GET", "/archive/a?versionId=" + first).body()).isEqualTo("first");
+        assertThat(admin.send("GET", "/archive/a").body()).isEqualTo("second");
+        assertThat(admin.send("GET", "/archive/b").body())
+                .as("the bytes as they arrived twice")
+                .isEqualTo("c");
+    }
+
+    @Test
     void anImportDoesNotFinishWhileApplicationsWrite() throws Exception {
         old.send("PUT", "/busy");
         AtomicInteger written = new AtomicInteger();

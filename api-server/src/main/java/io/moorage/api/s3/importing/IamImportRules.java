@@ -116,7 +116,7 @@ public final class IamImportRules implements UserImportRules {
             if (!isOfRoot) {
                 policies.add(statementsOf(identity));
             }
-            Optional<List<IamStatement>> inline = inlinePolicy(key);
+            Optional<List<IamStatement>> inline = inlinePolicy(key).map(this::forRelease);
             inline.ifPresent(policies::add);
             if (policies.isEmpty()) {
                 policies.add(List.of(new IamStatement(
@@ -139,7 +139,7 @@ public final class IamImportRules implements UserImportRules {
                         "The key may get fewer rights than it has: " + enumerate(List.copyOf(translation.losses()))
                                 + ". Skipping imports it with these fewer rights."));
             }
-            addNotes(id, owner, policies, inline.orElse(List.of()));
+            addNotes(id, owner, policies);
             return new ImportedUser(id, secret, spec.build());
         }
 
@@ -185,7 +185,7 @@ public final class IamImportRules implements UserImportRules {
                     .anyMatch(group -> !isEnabled(archive.groups().path(group)));
         }
 
-        private void addNotes(String id, String owner, List<List<IamStatement>> policies, List<IamStatement> inline) {
+        private void addNotes(String id, String owner, List<List<IamStatement>> policies) {
             if (isInDisabledGroup(owner)) {
                 note(id, "These keys belong to members of a disabled group, and have no rights, as in MinIO");
             }
@@ -194,14 +194,24 @@ public final class IamImportRules implements UserImportRules {
                         id,
                         "These keys keep only their rights for S3, without MinIO's admin, kms and sts actions, and get no cluster role");
             }
-            if (inline.stream()
-                    .anyMatch(each -> each.allows()
-                            && each.covers("s3:DeleteObject")
-                            && !each.covers("s3:DeleteObjectVersion"))) {
-                note(
-                        id,
-                        "These service accounts may delete versions by s3:DeleteObject, as in MinIO before October 2025");
+        }
+
+        /** Since October 2025, s3:DeleteObject in an inline policy no longer deletes versions. An unknown release gets the fewer rights. */
+        private List<IamStatement> forRelease(List<IamStatement> inline) {
+            if (!destination.release().isEmpty() && destination.release().compareTo("2025-10") < 0) {
+                return inline;
             }
+            Stream<IamStatement> denials = inline.stream()
+                    .filter(each ->
+                            each.allows() && each.covers("s3:DeleteObject") && !each.covers("s3:DeleteObjectVersion"))
+                    .map(each -> new IamStatement(
+                            false,
+                            List.of("s3:DeleteObjectVersion"),
+                            List.of(),
+                            each.exceptsResources(),
+                            each.resources(),
+                            MissingNode.getInstance()));
+            return Stream.concat(inline.stream(), denials).toList();
         }
 
         private void note(String id, String text) {

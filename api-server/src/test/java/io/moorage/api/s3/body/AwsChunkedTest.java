@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.moorage.admin.checksum.ChecksumAlgorithm;
 import com.google.common.primitives.Ints;
+import io.moorage.admin.checksum.ChecksumAlgorithm;
 import io.moorage.admin.checksum.ObjectChecksum;
 import io.moorage.api.http.ClientConnection;
 import io.moorage.api.s3.auth.SignatureV4Verifier.Authentication;

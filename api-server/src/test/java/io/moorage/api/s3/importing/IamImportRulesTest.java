@@ -40,6 +40,8 @@ class IamImportRulesTest {
             "user_mappings", "{'Ann': {'policy': 'deleted,p'}}",
             "group_mappings", "{}"));
 
+    private String release = "2025-01-20";
+
     private ImportedUsers translate(String exporter) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (ZipOutputStream zip = new ZipOutputStream(bytes)) {
@@ -55,7 +57,25 @@ class IamImportRulesTest {
                 .translate(
                         bytes.toByteArray(),
                         new UserDestination(
-                                new Reference("main"), Map.of("system", "app-system"), List.of("here"), exporter));
+                                new Reference("main"),
+                                Map.of("system", "app-system"),
+                                List.of("here"),
+                                exporter,
+                                release));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2025-09-07, true", "2025-10-15, false", "'', false"})
+    void anInlinePolicyDeletesVersionsOnlyIfItDidInThatRelease(String date, boolean isAllowed) throws IOException {
+        release = date;
+        files.put(
+                "svcaccts",
+                "{'site': {'parent': 'Ann', 'secretKey': 'site-secret', 'status': 'on', 'sessionPolicy':"
+                        + " {'Statement': [{'Effect': 'Allow', 'Action': 's3:DeleteObject', 'Resource': '@b/*'}]}}}");
+        ImportedUser site = withPolicy(ALL).users().getLast();
+        assertThat(site.accessKeyId()).isEqualTo("site");
+        assertThat(allows(site, "DeleteObject", "b", "k")).isTrue();
+        assertThat(allows(site, "DeleteObjectVersion", "b", "k")).isEqualTo(isAllowed);
     }
 
     private ImportedUsers withPolicy(String statements) throws IOException {

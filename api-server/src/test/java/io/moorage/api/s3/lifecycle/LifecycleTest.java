@@ -122,6 +122,17 @@ class LifecycleTest {
     }
 
     @Test
+    void aRestoredNoncurrentVersionGetsItsDaysAgain() throws IOException {
+        LifecycleEvaluation evaluation = evaluation(rule(
+                "<Filter/>",
+                "<NoncurrentVersionExpiration><NoncurrentDays>3</NoncurrentDays></NoncurrentVersionExpiration>"));
+        LifecycleEvaluation.Version restored =
+                new LifecycleEvaluation.Version("a", 1, Map.of(), WRITTEN, Optional.of(day(25)));
+        assertThat(evaluation.noncurrentExpiredBy(restored, 0, day(27))).isEmpty();
+        assertThat(evaluation.noncurrentExpiredBy(restored, 0, day(30))).isPresent();
+    }
+
+    @Test
     void markersAndUploads() throws IOException {
         LifecycleEvaluation.Version marker = new LifecycleEvaluation.Version("a", 0, Map.of(), WRITTEN);
         assertThat(evaluation(rule(

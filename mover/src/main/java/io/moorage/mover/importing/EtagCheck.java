@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Computes the ETag and the checksum of a version from its bytes, which are written to it in order. Not thread-safe. */
 @NullMarked
-final class ContentCheck extends OutputStream {
+final class EtagCheck extends OutputStream {
     /** What the source's ETag and checksum say about the bytes. */
     enum Verdict {
         RIGHT,
@@ -41,7 +41,7 @@ final class ContentCheck extends OutputStream {
     private long bytesOfPiece;
 
     /** @param partSizes none if the version has no parts, or they are not known */
-    ContentCheck(SourceHead head, long size, List<Long> partSizes) {
+    EtagCheck(SourceHead head, long size, List<Long> partSizes) {
         this.head = head;
         this.size = size;
         this.partSizes = partSizes;
@@ -113,7 +113,7 @@ final class ContentCheck extends OutputStream {
             return Verdict.RIGHT;
         }
         // Stores end an ETag with -1 to show that it is no MD5, and with a KMS it is none either.
-        boolean isDigest = head.traits().encryption().isEmpty()
+        boolean isDigest = !head.traits().encryption().startsWith("aws:kms")
                 && (partSizes.isEmpty() ? head.etag().matches("\\p{XDigit}{32}") : partSizes.size() > 1);
         return isDigest || expected != null ? Verdict.WRONG : Verdict.UNKNOWN;
     }
@@ -133,6 +133,6 @@ final class ContentCheck extends OutputStream {
                 partSizes,
                 confirmed.isEmpty() || partSizes.isEmpty()
                         ? List.of()
-                        : checksums.stream().map(ContentCheck::base64).toList());
+                        : checksums.stream().map(EtagCheck::base64).toList());
     }
 }
