@@ -98,7 +98,7 @@ spec:
                 description: "Ids of the obstacles that you accept, as status.obstacles lists them. A final * stands for any text. bucket:NAME and user:KEY also leave out a bucket or a key that could be imported. At most 1000 items."
                 items:
                   maxLength: 2048
-                  pattern: ^(bucket|volume|setting|object|unreadable|user|rights|space):.+$
+                  pattern: ^(bucket|volume|setting|object|etag|unreadable|user|rights|space):.+$
                   type: string
                 maxItems: 1000
                 type: array

@@ -225,6 +225,10 @@ spec:
             - fieldPath: .clusterRole
               message: "must be left out with policy or permissionsBoundary, which cannot restrict a role"
               rule: '!has(self.clusterRole) || !has(self.policy) && !has(self.permissionsBoundary)'
+            - fieldPath: .grants
+              message: "must keep a grant, because a user without one may do all that its policy allows: suspend the user, or grant it Admin for *"
+              reason: FieldValueForbidden
+              rule: '!has(oldSelf.grants) || size(oldSelf.grants) == 0 || has(self.grants) && size(self.grants) > 0 || !has(self.policy) || !has(oldSelf.policy) || self.policy != oldSelf.policy'
           status:
             default:
               observedGeneration: -1

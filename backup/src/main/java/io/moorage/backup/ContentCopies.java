@@ -117,7 +117,7 @@ final class ContentCopies {
             contents = store.batches().read(keys, asOf);
         } catch (MoorageException e) {
             // One file may be damaged. Single reads retry, and name the file.
-            return Map.of();
+            return new HashMap<>();
         }
         // Only the answer tells which files the call has read. The others are paid when they are copied singly.
         throttle(contents.values().stream().mapToInt(ByteString::size).sum(), pace);

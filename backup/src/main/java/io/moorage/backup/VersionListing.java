@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
@@ -109,7 +110,7 @@ final class VersionListing {
             if (entries.isEmpty()) {
                 beginKey(page.getNextKeyMarker());
             } else {
-                lastKey = Iterables.getLast(entries).getKey();
+                lastKey = Objects.requireNonNull(Iterables.getLast(entries)).getKey();
             }
         }
         entries.sort(OLDEST_FIRST);

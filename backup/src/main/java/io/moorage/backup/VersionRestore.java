@@ -67,7 +67,7 @@ final class VersionRestore {
         DAMAGED
     }
 
-    /** Describes a volume that is in use. @param base the state of its undo snapshot */
+    /** Describes a volume that is in use. The base is the state of its undo snapshot. */
     record InUse(CallOptions base, boolean isDryRun) {}
 
     private final VolumeStore store;

@@ -12,12 +12,16 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public interface BucketImportRules {
     /**
+     * A bucket of the source.
+     *
      * @param documents the answers to GET /BUCKET?NAME by that name, such as lifecycle, and MinIO's JSON under the name quota. A setting
      *     that the bucket lacks is absent
      */
     record SourceBucket(String name, boolean isMinio, Map<String, String> documents) {}
 
     /**
+     * Where the bucket goes.
+     *
      * @param volume the name that the bucket gets
      * @param defaults the spec that a new bucket of this cluster has
      * @param keyNames of the cluster's keys for server-side encryption

@@ -13,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public interface UserImportRules {
-    /** @param spec lacks importKeyFrom */
+    /** An access key with its rights. The spec lacks importKeyFrom. */
     record ImportedUser(String accessKeyId, String secretAccessKey, StorageUserSpec spec) {
         @Override
         public String toString() {
@@ -22,12 +22,16 @@ public interface UserImportRules {
     }
 
     /**
+     * The keys of a MinIO.
+     *
      * @param users in the order of their ids. They lack what the obstacles name
      * @param notes sentences about what behaves differently afterwards, and needs no decision
      */
     record ImportedUsers(List<ImportedUser> users, List<ImportObstacle> obstacles, List<String> notes) {}
 
     /**
+     * Where the users go.
+     *
      * @param cluster for the users' clusterRef
      * @param renamed the new names of buckets, by their names in MinIO
      * @param foreignVolumes volumes of the cluster that do not come from this MinIO. No key gets a right to them
@@ -42,6 +46,8 @@ public interface UserImportRules {
             String release) {}
 
     /**
+     * Returns one user for each key.
+     *
      * @param archive the ZIP file of MinIO's export-iam
      * @throws IOException if it is no such file
      */

@@ -26,6 +26,7 @@ import java.util.function.BiConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.NullMarked;
 import software.amazon.awssdk.http.SdkHttpMethod;
 import software.amazon.awssdk.http.SdkHttpRequest;
@@ -48,6 +49,8 @@ public final class S3Source implements Closeable {
     private static final AwsV4HttpSigner SIGNER = AwsV4HttpSigner.create();
 
     /**
+     * A request that changes nothing.
+     *
      * @param bucket "" for a request about the whole store
      * @param key "" for a request about the bucket
      */
@@ -146,7 +149,12 @@ public final class S3Source implements Closeable {
                     throw new InterruptedIOException("the import was interrupted");
                 }
                 if (attempt == ATTEMPTS) {
-                    throw new IOException("cannot read " + describe(request) + ": " + Reasons.of(e), e);
+                    throw new IOException(
+                            "cannot read " + describe(request) + ": " + Reasons.of(e)
+                                    + (e instanceof SSLHandshakeException
+                                            ? "; for a private CA, set AWS_CA_BUNDLE, or the entry ca.crt of the Secret"
+                                            : ""),
+                            e);
                 }
                 pause(attempt);
             }
@@ -250,7 +258,9 @@ public final class S3Source implements Closeable {
     /** Returns the failure for a response that its caller does not expect. */
     public IOException refusal(SourceRequest request, SourceReply reply) {
         return new IOException("cannot read " + describe(request) + ": it answers " + reply.describe()
-                + (reply.status == 403 ? "; check the access key and its rights" : ""));
+                + (reply.status == 403
+                        ? "; check the access key and its rights"
+                        : reply.errorCode.isEmpty() ? "; check the scheme and the port of the endpoint" : ""));
     }
 
     private String describe(SourceRequest request) {

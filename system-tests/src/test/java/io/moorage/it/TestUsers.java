@@ -80,6 +80,10 @@ public final class TestUsers implements Users {
         return restrict(name, restrictions);
     }
 
+    public AccessKey create(String name, ClusterRole role, List<AccessGrant> grants, RateLimits limits) {
+        return create(name, role, grants, limits, UserRestrictions.NONE);
+    }
+
     /** Each rotation gives the same secret, so that tests can compare two calls. */
     @Override
     public AccessKey rotateKey(String name, boolean revokesFormer) {

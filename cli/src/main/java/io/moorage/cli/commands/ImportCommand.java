@@ -134,12 +134,15 @@ public final class ImportCommand extends CliCommand {
                 secret);
         Reason reason = former.map(found -> LocalClusterClient.reason(found, Moorage.READY))
                 .orElse(Reason.UNKNOWN);
-        if (!isVerified && (reason == Reason.PLANNED || ImportWait.FAILURES.contains(reason))) {
+        if (!isVerified
+                && (reason == Reason.PLANNED
+                        || (reason == Reason.CAUGHT_UP && !finishes)
+                        || ImportWait.FAILURES.contains(reason))) {
             // A new resource tries at once, and reads the source anew.
             cluster.delete(resource);
         }
         cluster.apply(resource);
-        return wait.await();
+        return wait.await(former.isEmpty());
     }
 
     private void checkOptions() {
@@ -197,7 +200,7 @@ public final class ImportCommand extends CliCommand {
         return data.has(Credential.ACCESS_KEY_ID.entry());
     }
 
-    /** Adds the options to those of earlier commands. A rename of a name to itself takes an earlier one back. */
+    /** Adds the skips and renames to those of earlier commands. A rename of a name to itself takes an earlier one back. */
     private void fillSpec(ObjectNode spec, JsonNode former, ObjectNode secret) {
         Map<String, String> names = new LinkedHashMap<>();
         former.path("rename")
@@ -210,7 +213,8 @@ public final class ImportCommand extends CliCommand {
             names.put(rename.substring(0, at), rename.substring(at + 1));
         }
         names.entrySet().removeIf(rename -> rename.getKey().equals(rename.getValue()));
-        Set<String> allBuckets = union(former.path("buckets"), buckets);
+        Set<String> allBuckets =
+                buckets.isEmpty() ? union(former.path("buckets"), buckets) : new LinkedHashSet<>(buckets);
         Set<String> allSkips = union(former.path("skip"), skips);
         spec.putObject("clusterRef").put("name", LocalCluster.NAME);
         spec.putObject("source")

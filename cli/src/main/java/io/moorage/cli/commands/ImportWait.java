@@ -42,7 +42,8 @@ final class ImportWait {
         this.again = again;
     }
 
-    ExitCode await() throws IOException {
+    /** @param isNew whether this command has begun the import */
+    ExitCode await(boolean isNew) throws IOException {
         session.interruption().leaves(() -> "the import continues; `" + again + " --cancel` stops it");
         JsonNode outcome;
         try (ProgressLine line = new ProgressLine(session)) {
@@ -61,6 +62,12 @@ final class ImportWait {
         }
         Reason reason = LocalClusterClient.reason(outcome, Moorage.READY);
         String message = LocalClusterClient.message(outcome, Moorage.READY);
+        if (isNew && reason == Reason.COPY_FAILED && status.path("volumes").isEmpty() && !status.has("contents")) {
+            // The URL or the key may be wrong, and the cluster must not go on trying them.
+            cluster.delete(resource);
+            cluster.delete(secret);
+            throw Failure.of(ExitCode.FAILED, message);
+        }
         if (FAILURES.contains(reason)) {
             throw failure(outcome, reason, message);
         }
@@ -146,7 +153,11 @@ final class ImportWait {
                                 + "; remove each at the source, or add --skip ID, --rename OLD=NEW or --allow-mass-deletion"
                         : message));
         if (!status.has("completionTime")) {
-            lines.add("the import is not finished; continue it with `" + again + (wasFinishing ? " --finish`" : "`"));
+            lines.add("the import is not finished; continue it with `" + again
+                    + (wasFinishing
+                            ? " --finish"
+                            : outcome.at("/spec/stage").asText().equals("Plan") ? " --plan" : "")
+                    + "`, or stop it with --cancel");
         }
         if (wasFinishing && !status.has("verificationTime")) {
             // It must not finish unattended, when applications may write again.
@@ -159,7 +170,7 @@ final class ImportWait {
     /** The Secret stays until a command has shown the report. */
     ExitCode afterVerification(JsonNode status, boolean asksToFinish) throws IOException {
         if (asksToFinish && cluster.find(secret).isPresent()) {
-            return await();
+            return await(false);
         }
         throw Failure.of(
                 ExitCode.CONFLICT,
@@ -180,8 +191,8 @@ final class ImportWait {
         if (cluster.find(secret).isPresent()) {
             cluster.delete(secret);
         }
-        session.info("the import is stopped; `" + again + "` continues it, and `" + session.moorage()
-                + " volume rm NAME --force` deletes one of its volumes");
+        session.info("the import is stopped; `" + again + "` with its former options continues it, and `"
+                + session.moorage() + " volume rm NAME --force` deletes one of its volumes");
         return ExitCode.DONE;
     }
 }

@@ -86,6 +86,9 @@ final class BucketPass {
     private @Nullable Future<SourcePage> nextPage;
     private @Nullable StoredKeys stored;
 
+    /** Null unless this check is still to be done. */
+    private @Nullable CurrentKeysCheck currentKeys;
+
     /**
      * @param prefix one of the bucket's renamed prefixes, or "" for all its other keys
      * @param target null for a plan
@@ -98,6 +101,16 @@ final class BucketPass {
         this.target = target;
         this.isThorough = isThorough;
         this.rules = new LifecycleEvaluation(bucket.getLifecycleList(), Duration.ofDays(1));
+        if (target != null && isThorough && bucket.getVersioned() && !work.getMinio()) {
+            currentKeys = new CurrentKeysCheck(listing, target.store, this::storableKey);
+        }
+    }
+
+    private Optional<String> storableKey(String sourceKey) {
+        return Optional.of(targetPrefix + sourceKey.substring(listing.prefix().length()))
+                .filter(key -> !isLeftToOtherPass(
+                                sourceKey, bucket.getRenamedPrefixesMap().keySet())
+                        && findObstacle(key, List.of()).isEmpty());
     }
 
     String bucketName() {
@@ -119,6 +132,8 @@ final class BucketPass {
         try {
             if (position != null) {
                 comparePage(source, position, context, threads, tally);
+            } else if (currentKeys != null) {
+                currentKeys = currentKeys.step(source, context, threads, tally) ? currentKeys : null;
             } else {
                 hasMore = target != null && deleteSome(target, context, threads, tally);
             }
@@ -156,7 +171,7 @@ final class BucketPass {
                 tally.add(context.idOf("object", sourceKey), obstacle.get());
                 continue;
             }
-            boolean isInOrder = StoredKeys.compare(key, greatest) > 0;
+            boolean isInOrder = StoreLimits.KEY_ORDER.compare(key, greatest) > 0;
             greatest = isInOrder ? key : greatest;
             List<Entry> entries = entriesOf(key, isInOrder);
             countExpiring(key, versions, entries, context, tally);
@@ -183,7 +198,8 @@ final class BucketPass {
             context.objects().checkBucketExists();
         }
         try {
-            page.next().ifPresent(next -> pages.accept(next.parameters(), page.wasEmpty()));
+            page.next()
+                    .ifPresent(next -> pages.accept(next.landmark(), page.keys().isEmpty()));
         } catch (IllegalStateException e) {
             throw new IOException("the listing of bucket " + bucket.getName() + " does not end: " + e.getMessage(), e);
         }
@@ -231,9 +247,9 @@ final class BucketPass {
         if (Utf8.encodedLength(key) >= StoreLimits.MAX_KEY_BYTES) {
             return Optional.of("the key has " + StoreLimits.MAX_KEY_BYTES + " bytes or more");
         }
-        if (versions.size() > SourceListing.MAX_VERSIONS) {
+        if (versions.size() > ListingPages.MAX_VERSIONS) {
             return Optional.of(
-                    "the key has more than " + SourceListing.MAX_VERSIONS + " versions; delete old ones at the source");
+                    "the key has more than " + ListingPages.MAX_VERSIONS + " versions; delete old ones at the source");
         }
         return versions.stream()
                 .filter(version -> !version.isNull() && !VersionIds.isValid(version.id()))
@@ -259,7 +275,7 @@ final class BucketPass {
     private void passOver(Optional<String> end) {
         for (StoredKeys keys = stored; keys != null && keys.peek().isPresent(); ) {
             String key = keys.peek().orElseThrow();
-            if (end.isPresent() && StoredKeys.compare(key, end.get()) >= 0) {
+            if (end.isPresent() && StoreLimits.KEY_ORDER.compare(key, end.get()) >= 0) {
                 return;
             }
             List<Entry> entries = keys.take(key);

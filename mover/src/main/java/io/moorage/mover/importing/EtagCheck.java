@@ -12,6 +12,7 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -47,9 +48,7 @@ final class EtagCheck extends OutputStream {
         this.partSizes = partSizes;
         this.pieces = partSizes.isEmpty() ? List.of(size) : partSizes;
         this.expected = head.checksum()
-                .filter(sum -> partSizes.isEmpty()
-                        ? sum.type() == ObjectChecksum.Type.FULL_OBJECT
-                        : sum.algorithm().supports(sum.type()))
+                .filter(sum -> !partSizes.isEmpty() || sum.type() == ObjectChecksum.Type.FULL_OBJECT)
                 .orElse(null);
         this.checksum = expected == null ? null : expected.algorithm().start();
         endFullPieces();
@@ -91,17 +90,21 @@ final class EtagCheck extends OutputStream {
         return partSizes.isEmpty() ? HexFormat.of().formatHex(md5s.getFirst()) : MultipartDigests.etag(md5s);
     }
 
-    /** Returns the computed checksum if it is that of the source. Amazon omits the number of parts from a composite one. */
+    /** Returns the computed checksum if it is that of the source. Garage omits the type, and the number of parts of a composite one. */
     private Optional<ObjectChecksum> confirmedChecksum() {
         if (expected == null) {
             return Optional.empty();
         }
-        ObjectChecksum computed = partSizes.isEmpty()
-                ? new ObjectChecksum(expected.algorithm(), expected.type(), base64(checksums.getFirst()))
-                : MultipartDigests.checksum(expected.algorithm(), expected.type(), checksums);
-        boolean isSame =
-                computed.value().equals(expected.value()) || computed.value().startsWith(expected.value() + "-");
-        return isSame ? Optional.of(computed) : Optional.empty();
+        ChecksumAlgorithm algorithm = expected.algorithm();
+        String value = expected.value();
+        Stream<ObjectChecksum> computed = partSizes.isEmpty()
+                ? Stream.of(new ObjectChecksum(algorithm, expected.type(), base64(checksums.getFirst())))
+                : Stream.of(ObjectChecksum.Type.values())
+                        .filter(algorithm::supports)
+                        .map(type -> MultipartDigests.checksum(algorithm, type, checksums));
+        return computed.filter(
+                        each -> each.value().equals(value) || each.value().startsWith(value + "-"))
+                .findFirst();
     }
 
     private static String base64(MultipartDigests.Part part) {

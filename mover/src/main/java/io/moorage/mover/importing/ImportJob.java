@@ -227,8 +227,9 @@ public final class ImportJob implements Job {
                                                 + endpoint;
                         });
         long done = running == null ? 0 : running.result().getBytes() + sentInStep.get();
-        long expected = known.hasPass()
-                ? known.getPass().getBytes()
+        // A later pass only compares most bytes, so its rate says nothing of its end.
+        long expected = known.hasPass() || work.getStep() == ImportStep.IMPORT_STEP_PLAN
+                ? 0
                 : wanted.getImporting().getExpectedBytes();
         status.setDoneBytes(done);
         if (running != null && expected > 0) {

@@ -12,10 +12,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.jspecify.annotations.NullMarked;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The threads that handle the keys of one page. They mostly wait for the source and for commits. Thread-safe. */
 @NullMarked
 final class ImportThreads implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ImportThreads.class);
     private static final int THREADS = 32;
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
@@ -61,6 +64,9 @@ final class ImportThreads implements AutoCloseable {
     @Override
     public void close() {
         interrupt();
-        Uninterruptibles.awaitTerminationUninterruptibly(pool, STOP_TIMEOUT);
+        if (!Uninterruptibles.awaitTerminationUninterruptibly(pool, STOP_TIMEOUT)) {
+            LOG.debug(
+                    "Some writes of an import are still under way; their preconditions keep them from overtaking later ones");
+        }
     }
 }

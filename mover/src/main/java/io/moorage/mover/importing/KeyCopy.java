@@ -208,7 +208,11 @@ final class KeyCopy {
         if (isEqualByListing(entry, version)) {
             return true;
         }
-        if (!isSameVersion(entry, version) || version.isMarker()) {
+        // SeaweedFS gives a version another time and content type when its lock changes.
+        boolean isPermanent = isInCompliance(entry)
+                && !version.isNull()
+                && VersionIds.of(entry).equals(version.id());
+        if (!(isPermanent || isSameVersion(entry, version)) || version.isMarker()) {
             return false;
         }
         if (ObjectRecords.isDeleteMarker(entry)) {
@@ -220,7 +224,8 @@ final class KeyCopy {
         }
         SourceHead head = context.objects()
                 .head(version, context.isThorough() || version.details().isPresent());
-        if (!hasSameContent(entry, version, head.etag()) || !head.traits().hasSameFixedParts(entry, false)) {
+        if (!hasSameContent(entry, version, head.etag())
+                || !(isPermanent || head.traits().hasSameFixedParts(entry, false))) {
             return false;
         }
         if (!head.traits().hasSameChangingParts(entry, context.nowMs())) {
@@ -244,8 +249,7 @@ final class KeyCopy {
                 .filter(entry -> !entry.getKey().equals(key) || entry.hasLock())
                 .forEach(doomed::add);
         for (Entry entry : doomed) {
-            if (entry.getLock().getMode() == RetentionMode.RETENTION_MODE_COMPLIANCE
-                    && entry.getLock().getRetainUntilMs() > context.nowMs()) {
+            if (isInCompliance(entry)) {
                 throw new Unportable("differs from its copy, whose version " + VersionIds.of(entry)
                         + " is locked in COMPLIANCE mode");
             }
@@ -253,6 +257,11 @@ final class KeyCopy {
         for (Entry entry : doomed) {
             remove(writer, entry);
         }
+    }
+
+    private boolean isInCompliance(Entry entry) {
+        return entry.getLock().getMode() == RetentionMode.RETENTION_MODE_COMPLIANCE
+                && entry.getLock().getRetainUntilMs() > context.nowMs();
     }
 
     private void remove(VersionWriter writer, Entry entry) {

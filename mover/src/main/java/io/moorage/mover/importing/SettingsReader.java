@@ -14,7 +14,7 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
@@ -51,7 +51,7 @@ final class SettingsReader {
 
     SettingsReader(S3Source source, ImportWork work) throws IOException {
         this.work = work;
-        SortedSet<String> names = new TreeSet<>();
+        Set<String> names = new TreeSet<>();
         work.getBucketsList().stream().map(ImportBucket::getName).forEach(names::add);
         if (names.isEmpty()) {
             listBuckets(source, names);
@@ -59,7 +59,7 @@ final class SettingsReader {
         unread.addAll(names);
     }
 
-    private void listBuckets(S3Source source, SortedSet<String> names) throws IOException {
+    private void listBuckets(S3Source source, Set<String> names) throws IOException {
         // Amazon answers only requests for a page once an account may have more than 10,000 buckets.
         String token = "";
         for (int page = 0; page == 0 || !token.isEmpty(); page++) {

@@ -8,6 +8,7 @@ import io.moorage.objectstore.S3Source;
 import io.moorage.objectstore.S3Source.SourceReply;
 import io.moorage.objectstore.S3Source.SourceRequest;
 import io.moorage.protocol.StoreLimits;
+import io.moorage.protocol.VersionIds;
 import io.moorage.protocol.v1.ImportBucket;
 import java.io.IOException;
 import java.time.DateTimeException;
@@ -81,6 +82,20 @@ final class SourceObjects {
             case 404, 400 -> false;
             default -> throw source.refusal(request, reply);
         };
+    }
+
+    /** Returns the id of the version that GetObject serves; empty if it serves none. */
+    Optional<String> currentId(String key) throws IOException {
+        SourceRequest request = new SourceRequest(bucket.getName(), key, Map.of());
+        SourceReply reply = source.head(request);
+        if (reply.status() == 404 || reply.status() == 405) {
+            return Optional.empty();
+        }
+        // An object with SSE-C gets 400.
+        if (!reply.isSuccess() && reply.status() != 400) {
+            throw source.refusal(request, reply);
+        }
+        return Optional.of(reply.header("x-amz-version-id").orElse(VersionIds.NULL));
     }
 
     /** Fails unless the bucket exists. Otherwise each of its versions would seem to be deleted. */
@@ -273,7 +288,7 @@ final class SourceObjects {
             }
             marker = parts.getLast().text("PartNumber");
         }
-        return sizes;
+        return List.copyOf(sizes);
     }
 
     /** Asks HeadObject for each part. Amazon lists only the parts of objects that have a checksum. */
@@ -288,6 +303,6 @@ final class SourceObjects {
             }
             sizes.add(size);
         }
-        return sizes;
+        return List.copyOf(sizes);
     }
 }

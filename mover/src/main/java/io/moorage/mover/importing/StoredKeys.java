@@ -10,12 +10,11 @@ import io.moorage.client.volume.VolumeStore;
 import io.moorage.protocol.v1.Entry;
 import io.moorage.protocol.v1.EntryVersion;
 import io.moorage.protocol.v1.ListVersionsResponse;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -63,8 +62,13 @@ final class StoredKeys {
 
     /** Returns the next key without passing it. */
     Optional<String> peek() {
-        return versions.hasNext()
-                ? Optional.of(ObjectRecords.objectKey(versions.peek().getKey()))
+        return peek(versions);
+    }
+
+    private static Optional<String> peek(PeekingIterator<Entry> from) {
+        return from.hasNext()
+                ? Optional.of(ObjectRecords.objectKey(
+                        Objects.requireNonNull(from.peek()).getKey()))
                 : Optional.empty();
     }
 
@@ -75,14 +79,9 @@ final class StoredKeys {
 
     private static List<Entry> take(PeekingIterator<Entry> from, String key) {
         List<Entry> found = new ArrayList<>();
-        while (from.hasNext() && ObjectRecords.objectKey(from.peek().getKey()).equals(key)) {
+        while (peek(from).equals(Optional.of(key))) {
             found.add(from.next());
         }
         return found.reversed();
-    }
-
-    /** Compares keys by their bytes in UTF-8. */
-    static int compare(String one, String other) {
-        return Arrays.compareUnsigned(one.getBytes(StandardCharsets.UTF_8), other.getBytes(StandardCharsets.UTF_8));
     }
 }

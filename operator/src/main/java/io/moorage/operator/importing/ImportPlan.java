@@ -225,6 +225,10 @@ final class ImportPlan {
     }
 
     private void planUsers(SourceSurvey source, ClusterContents present, UserImportRules rules) {
+        if (source.getMinio()) {
+            notes.add(
+                    "MinIO lists no key below the name of another object, such as a/b beside a. Copy such keys by their names.");
+        }
         if (!source.getMinio()) {
             notes.add(
                     "Only the users of a MinIO are imported. Give each application its key with `moorage user create --import-key`.");
