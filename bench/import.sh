@@ -60,6 +60,8 @@ pids+=($!)
 until curl -fs -o /dev/null "$source/minio/health/cluster" && grep -q 'Moorage is ready' "$work/serve.log"; do sleep 1; done
 fill
 kube patch storagecluster local --type merge --patch '{"spec": {"rebalancing": {"bytesPerSecond": "0"}}}'
+# The first command prepares the class archive of the command line.
+moorage status >/dev/null
 sleep 10
 
 if [ "$kind" != pass ]; then

@@ -32,6 +32,7 @@ start_client
 for program in minio mc; do
   k exec --stdin client --container client -- sh -c "cat >/work/$program; chmod +x /work/$program" <"$(type -P $program)"
 done
+# shellcheck disable=SC2016 # the pod expands the variables
 in_client 'cd /work; HOME=/work MINIO_ROOT_USER=root MINIO_ROOT_PASSWORD=root-secret MINIO_UPDATE=off MINIO_BROWSER=off \
   MINIO_KMS_SECRET_KEY=key:$(head -c 32 /dev/urandom | base64) ./minio server data >minio.log 2>&1 &'
 wait_for 60 "MinIO answers" mc "mb --with-lock old/records"
@@ -74,8 +75,8 @@ equal "the reason" "$(reason $task Ready)" Complete
 say "$(message $task Ready)"
 equal "the versions" "$(versions app/records)" "$(versions old/records)"
 equal "the film" "$(mc "cat app/films/film | sha256sum")" "$(in_client 'sha256sum </work/film')"
-mc "stat app/films/film" | grep -q SSE-S3 || die "the film is not encrypted"
-mc "retention info app/records/a" | grep -q COMPLIANCE || die "the lock is lost"
+grep -q SSE-S3 <<<"$(mc "stat app/films/film")" || die "the film is not encrypted"
+grep -q COMPLIANCE <<<"$(mc "retention info app/records/a")" || die "the lock is lost"
 mc "cp a app/records/new" >/dev/null
 refused "cat leaver/records/a" || die "the disabled key works"
 equal "Secrets with imported keys" "$(k get secrets --output name | grep -c imported-key)" 0
