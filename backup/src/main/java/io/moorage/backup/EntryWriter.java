@@ -56,7 +56,7 @@ final class EntryWriter {
         Write {
             precondition = precondition.toBuilder()
                     .setReproduces(true)
-                    .setOriginal(node.original().toBuilder().setVersionId(versionId))
+                    .setOriginal(node.original().toBuilder().setVersionId(versionId).setReplacedAtMs(isCurrent ? 0 : node.replacedAtMs()))
                     .setLinkTag(linkTag)
                     .build();
         }

@@ -361,6 +361,11 @@ record TreeNode(
         }
     }
 
+    /** Returns when a version that is not current was replaced or, if that is not known, written. It is never 0. */
+    long replacedAtMs() {
+        return Math.max(1, Math.max(entry().getReplacedAtMs(), original().getModifiedAtMs()));
+    }
+
     /** Returns the id that S3 has shown for the entry. Backups of earlier releases have only "null". */
     String versionId() {
         return VersionIds.of(entry());

@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  * oldest first, and writes the saved ones that follow the last version of the volume. An interrupted restore therefore needs no record
  * of its progress. A saved version is <i>passed over</i> if the volume lacks it and has a later or a foreign one.
  *
- * <p>An old version must not become current only because the newest one is absent: the backup may lack that one, or it is damaged. A
- * <i>stand-in</i> delete marker then hides the key.
+ * <p>An old file is stored as noncurrent at once, so no client reads it meanwhile. If the newest version is absent from the backup or
+ * damaged, a <i>stand-in</i> delete marker takes its place.
  *
  * <p>In a volume that is in use, keys that exist in the base get no write. Each write there requires that the one before it is still the
  * key's newest, so that it never replaces a client's write.
@@ -258,7 +258,7 @@ final class VersionRestore {
 
     /** Returns the marker that hides a key since its last version was replaced or, if that is not known, written. */
     private Write standIn(String key, TreeNode last) {
-        long timeMs = Math.max(last.entry().getReplacedAtMs(), last.original().getModifiedAtMs());
+        long timeMs = last.replacedAtMs();
         Entry marker = Entry.newBuilder()
                 .setKind(EntryKind.ENTRY_KIND_DELETE_MARKER)
                 .setVersioned(true)
@@ -302,7 +302,7 @@ final class VersionRestore {
     private final class WriteListener implements EntryWriter.Listener {
         @Override
         public void uploaded(Write write, Entry entry) {
-            heads.put(write.key(), entry.getVersion());
+            heads.put(write.key(), isCurrent(entry) ? entry.getVersion() : ABSENT);
         }
 
         @Override

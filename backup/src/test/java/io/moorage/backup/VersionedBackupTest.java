@@ -1,5 +1,6 @@
 package io.moorage.backup;
 
+import java.util.concurrent.CopyOnWriteArrayList;
 import static io.moorage.protocol.v1.VersioningState.VERSIONING_STATE_ENABLED;
 import static io.moorage.protocol.v1.VersioningState.VERSIONING_STATE_SUSPENDED;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -309,6 +310,55 @@ class VersionedBackupTest {
                 .containsAll(before)
                 .startsWith(saved.subList(0, 5).toArray(String[]::new));
         assertThat(TestFiles.get(volume, "raced", CALL)).asString(UTF_8).isEqualTo("by a client");
+    }
+
+    @Test
+    void noOldVersionIsCurrentWhileARestoreInPlaceRuns() throws Exception {
+        put("secret", "first", "x".repeat(300_000), "third");
+        volume.delete("secret", ALWAYS, CALL);
+        backUp(snapshot());
+        List<String> saved = ids(volume);
+        TestVersions.list(volume).forEach(version -> purge(version.getKey(), version.getVersion()));
+
+        List<Integer> seen = new CopyOnWriteArrayList<>();
+        try (InPlaceRestore restore = new InPlaceRestore(repository, backup, volume, new Options("", false, false, snapshot()))) {
+            while (restore.step(bytes -> {
+                assertThat(volume.stat("secret", CALL)).isEmpty();
+                seen.add(ids(volume).size());
+            })) {
+                assertThat(volume.stat("secret", CALL)).isEmpty();
+            }
+        }
+        assertThat(seen).contains(1, 2);
+        assertThat(ids(volume)).isEqualTo(saved);
+
+        purge("secret", versionOf("secret", 0));
+        assertThat(TestFiles.get(volume, "secret", CALL)).asString(UTF_8).isEqualTo("third");
+    }
+
+    @Test
+    void aRestoreThatEndsWithinAHistoryLeavesNoCurrentFile() throws Exception {
+        put("a", "1", "22", "333", "4444");
+        backUp(snapshot());
+        TestVersions.list(volume).forEach(version -> purge(version.getKey(), version.getVersion()));
+        Options options = new Options("", false, false, snapshot());
+        try (InPlaceRestore restore = new InPlaceRestore(repository, backup, volume, options)) {
+            assertThatThrownBy(() -> restore.step(bytes -> {
+                        if (bytes == 4) {
+                            throw new IllegalStateException("stopped");
+                        }
+                    }))
+                    .hasMessageContaining("stopped");
+        }
+        assertThat(ids(volume)).hasSize(3);
+        // A lifecycle rule may delete any of these versions.
+        purge("a", versionOf("a", 2));
+        assertThat(volume.stat("a", CALL)).isEmpty();
+        purge("a", versionOf("a", 0));
+        assertThat(volume.stat("a", CALL)).isEmpty();
+
+        inPlace(options);
+        assertThat(TestFiles.get(volume, "a", CALL)).asString(UTF_8).isEqualTo("4444");
     }
 
     private void race() {

@@ -139,7 +139,7 @@ public final class VolumeRestores {
             cancel(resource);
             return new RestoreStep(
                     RestoreState.COMPLETE,
-                    "spec.restoreFrom was removed, which ends the restore; files that were not restored yet are missing, and the last ones that were may be at an earlier version");
+                    "spec.restoreFrom was removed, which ends the restore; files that were not restored yet are missing");
         }
         try {
             String backupId = StoredLabels.get(known, LABEL).orElseThrow();

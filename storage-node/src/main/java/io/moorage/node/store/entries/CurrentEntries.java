@@ -133,11 +133,34 @@ public final class CurrentEntries {
         if (now == null && context.tree().defersRemoval(volume, key, old, cause)) {
             return null;
         }
+        if (old == null && now != null && now.getKind() == EntryKind.ENTRY_KIND_FILE && keptIds.noncurrentSinceMs(volume, key) > 0) {
+            return storeNoncurrent(volume, key, now);
+        }
         Entry next = now == null ? null : context.tree().adopt(volume, key, old, now, cause);
         Entry stored = store(volume, key, old, next, keepsReferences);
         boolean marker = now == null && stored != null;
         publish(volume, key, old, now == null ? null : stored, marker ? cause.withDeleteMarker(stored) : cause);
         return stored;
+    }
+
+    /** Stores a restored version that no reader of its key may get, although it is the newest until the restore writes the next one. */
+    private Entry storeNoncurrent(VolumeState volume, byte[] key, Entry entry) {
+        context.clones().take(volume, key);
+        VersioningState state = keptIds.versioning(volume, key);
+        dropNullVersion(volume, key, state);
+        long replacedAtMs = keptIds.noncurrentSinceMs(volume, key);
+        Entry stored = VersionRecords.asNoncurrent(identify(volume, key, context.pages().fold(volume, entry)), replacedAtMs);
+        noncurrent.add(volume, key, stored);
+        volume.addLock(stored.getLock());
+        return stored;
+    }
+
+    /** Makes way for a new null version. */
+    private void dropNullVersion(VolumeState volume, byte[] key, VersioningState state) {
+        Entry nullVersion = state == VersioningState.VERSIONING_STATE_SUSPENDED ? noncurrent.nullVersion(volume, key) : null;
+        if (nullVersion != null) {
+            removeNoncurrent(volume, key, nullVersion);
+        }
     }
 
     private Entry store(VolumeState volume, byte[] key, Entry old, Entry now, boolean keepsReferences) {
@@ -146,12 +169,7 @@ public final class CurrentEntries {
         if (old != null) {
             retire(volume, key, old, VersionRecords.keeps(state, old), keepsReferences);
         }
-        if (state == VersioningState.VERSIONING_STATE_SUSPENDED) {
-            Entry nullVersion = noncurrent.nullVersion(volume, key);
-            if (nullVersion != null) {
-                removeNoncurrent(volume, key, nullVersion);
-            }
-        }
+        dropNullVersion(volume, key, state);
         boolean enabled = state == VersioningState.VERSIONING_STATE_ENABLED;
         if (now != null) {
             Entry folded = context.pages()
@@ -249,12 +267,7 @@ public final class CurrentEntries {
     public void makeWay(VolumeState volume, byte[] key, Entry old) {
         VersioningState state = keptIds.versioning(volume, key);
         retire(volume, key, old, VersionRecords.keeps(state, old));
-        if (state == VersioningState.VERSIONING_STATE_SUSPENDED) {
-            Entry nullVersion = noncurrent.nullVersion(volume, key);
-            if (nullVersion != null) {
-                removeNoncurrent(volume, key, nullVersion);
-            }
-        }
+        dropNullVersion(volume, key, state);
         context.transaction().delete(Family.HEAD, Keys.entry(volume.id, key));
         publish(volume, key, old, null, Cause.DELETED);
     }
@@ -302,8 +315,7 @@ public final class CurrentEntries {
     public Entry deleteNoncurrent(VolumeState volume, byte[] key, Entry current, Entry doomed) {
         removeNoncurrent(volume, key, doomed);
         Entry now = current;
-        if (current == null) {
-            now = promoteNewest(volume, key, null);
+        if (current == null && hidesNewest(volume, key, doomed)) { now = promoteNewest(volume, key, null);
             publish(volume, key, null, now, Cause.RESTORED.byRemovalOf(doomed));
         }
         boolean isPublished = current == null && now != null;
@@ -311,6 +323,15 @@ public final class CurrentEntries {
             changeFeed.record(volume, key, null, null, Cause.VERSION_REMOVED.byRemovalOf(doomed));
         }
         return now;
+    }
+
+    /** Whether a removed version has hidden the newest one. A file that a restore has stored as noncurrent needs nothing to hide it. */
+    private boolean hidesNewest(VolumeState volume, byte[] key, Entry removed) {
+        Entry newest = noncurrent.newest(volume, key);
+        return context.format() < StoreFormat.KEPT_IDS
+                || newest == null
+                || newest.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER
+                || (removed.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER && removed.getVersion() > newest.getVersion());
     }
 
     private Entry promoteNewest(VolumeState volume, byte[] key, Entry removed) {

@@ -167,6 +167,11 @@ public final class KeptIds {
                 : context.timeMs();
     }
 
+    /** Returns the time since which the next version of a key is noncurrent; 0 if it becomes the current one. */
+    long noncurrentSinceMs(VolumeState volume, byte[] key) {
+        return isRequired(volume, key) ? original.getReplacedAtMs() : 0;
+    }
+
     /** Gives the next delete marker of a key the times of its original, if it has one. */
     Entry withOriginalTimes(VolumeState volume, byte[] key, Entry marker) {
         Entry.Builder timed = marker.toBuilder();

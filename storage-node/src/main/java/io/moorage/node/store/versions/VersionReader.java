@@ -135,7 +135,8 @@ public final class VersionReader {
         for (; isOf(noncurrent, at); noncurrent.next()) {
             // The record of version 0 is the note on the null version.
             if (VersionRecords.isVersion(noncurrent.key())) {
-                if (!page.add(key, EntryRecords.parse(noncurrent.value()), latest)) {
+                Entry entry = EntryRecords.parse(noncurrent.value());
+                if (!page.add(key, entry, latest && entry.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER)) {
                     return false;
                 }
                 latest = false;
