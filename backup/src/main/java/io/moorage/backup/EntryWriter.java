@@ -56,7 +56,9 @@ final class EntryWriter {
         Write {
             precondition = precondition.toBuilder()
                     .setReproduces(true)
-                    .setOriginal(node.original().toBuilder().setVersionId(versionId).setReplacedAtMs(isCurrent ? 0 : node.replacedAtMs()))
+                    .setOriginal(node.original().toBuilder()
+                            .setVersionId(versionId)
+                            .setReplacedAtMs(isCurrent ? 0 : node.replacedAtMs()))
                     .setLinkTag(linkTag)
                     .build();
         }

@@ -1,6 +1,5 @@
 package io.moorage.backup;
 
-import java.util.concurrent.CopyOnWriteArrayList;
 import static io.moorage.protocol.v1.VersioningState.VERSIONING_STATE_ENABLED;
 import static io.moorage.protocol.v1.VersioningState.VERSIONING_STATE_SUSPENDED;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -43,6 +42,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -321,7 +321,8 @@ class VersionedBackupTest {
         TestVersions.list(volume).forEach(version -> purge(version.getKey(), version.getVersion()));
 
         List<Integer> seen = new CopyOnWriteArrayList<>();
-        try (InPlaceRestore restore = new InPlaceRestore(repository, backup, volume, new Options("", false, false, snapshot()))) {
+        try (InPlaceRestore restore =
+                new InPlaceRestore(repository, backup, volume, new Options("", false, false, snapshot()))) {
             while (restore.step(bytes -> {
                 assertThat(volume.stat("secret", CALL)).isEmpty();
                 seen.add(ids(volume).size());

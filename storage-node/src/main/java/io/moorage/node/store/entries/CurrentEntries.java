@@ -133,7 +133,10 @@ public final class CurrentEntries {
         if (now == null && context.tree().defersRemoval(volume, key, old, cause)) {
             return null;
         }
-        if (old == null && now != null && now.getKind() == EntryKind.ENTRY_KIND_FILE && keptIds.noncurrentSinceMs(volume, key) > 0) {
+        if (old == null
+                && now != null
+                && now.getKind() == EntryKind.ENTRY_KIND_FILE
+                && keptIds.noncurrentSinceMs(volume, key) > 0) {
             return storeNoncurrent(volume, key, now);
         }
         Entry next = now == null ? null : context.tree().adopt(volume, key, old, now, cause);
@@ -149,7 +152,8 @@ public final class CurrentEntries {
         VersioningState state = keptIds.versioning(volume, key);
         dropNullVersion(volume, key, state);
         long replacedAtMs = keptIds.noncurrentSinceMs(volume, key);
-        Entry stored = VersionRecords.asNoncurrent(identify(volume, key, context.pages().fold(volume, entry)), replacedAtMs);
+        Entry stored = VersionRecords.asNoncurrent(
+                identify(volume, key, context.pages().fold(volume, entry)), replacedAtMs);
         noncurrent.add(volume, key, stored);
         volume.addLock(stored.getLock());
         return stored;
@@ -157,7 +161,8 @@ public final class CurrentEntries {
 
     /** Makes way for a new null version. */
     private void dropNullVersion(VolumeState volume, byte[] key, VersioningState state) {
-        Entry nullVersion = state == VersioningState.VERSIONING_STATE_SUSPENDED ? noncurrent.nullVersion(volume, key) : null;
+        Entry nullVersion =
+                state == VersioningState.VERSIONING_STATE_SUSPENDED ? noncurrent.nullVersion(volume, key) : null;
         if (nullVersion != null) {
             removeNoncurrent(volume, key, nullVersion);
         }
@@ -315,7 +320,8 @@ public final class CurrentEntries {
     public Entry deleteNoncurrent(VolumeState volume, byte[] key, Entry current, Entry doomed) {
         removeNoncurrent(volume, key, doomed);
         Entry now = current;
-        if (current == null && hidesNewest(volume, key, doomed)) { now = promoteNewest(volume, key, null);
+        if (current == null && hidesNewest(volume, key, doomed)) {
+            now = promoteNewest(volume, key, null);
             publish(volume, key, null, now, Cause.RESTORED.byRemovalOf(doomed));
         }
         boolean isPublished = current == null && now != null;
@@ -331,7 +337,8 @@ public final class CurrentEntries {
         return context.format() < StoreFormat.KEPT_IDS
                 || newest == null
                 || newest.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER
-                || (removed.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER && removed.getVersion() > newest.getVersion());
+                || (removed.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER
+                        && removed.getVersion() > newest.getVersion());
     }
 
     private Entry promoteNewest(VolumeState volume, byte[] key, Entry removed) {

@@ -57,7 +57,8 @@ public final class VersionOperations {
             return change.setEntry(EntryRecords.describe(delete.getKey(), now)).build();
         }
         Entry marker = entries.noncurrent().newest(volume, key);
-        if (marker != null && marker.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER) { change.setDeleteMarker(EntryRecords.describe(delete.getKey(), marker));
+        if (marker != null && marker.getKind() == EntryKind.ENTRY_KIND_DELETE_MARKER) {
+            change.setDeleteMarker(EntryRecords.describe(delete.getKey(), marker));
         }
         return change.build();
     }
