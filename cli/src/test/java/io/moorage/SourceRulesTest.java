@@ -55,6 +55,7 @@ class SourceRulesTest {
             "SchemaRefusals",
             "SchemaValidator",
             "ServerSideApply",
+            "SourceObjects",
             "VaultKey");
 
     private static final Map<Path, String> SOURCES = new HashMap<>();

@@ -171,12 +171,12 @@ public final class ChangeFeedWriter {
         if (now != null) {
             change.setVersionId(now.getVersionId());
         } else if (cause.deleteMarker()) {
-            change.setVersionId(cause.marker().getVersioned() ? cause.marker().getVersionId() : VersionIds.NULL);
+            change.setVersionId(VersionRecords.isNull(cause.marker()) ? VersionIds.NULL : cause.marker().getVersionId());
         }
         if (cause.removed() != null) {
             change.setRemovedVersionId(cause.removed().getVersionId())
                     .setRemovedNullVersion(
-                            cause.removed().getVersioned() ? 0 : cause.removed().getVersion());
+                            VersionRecords.isNull(cause.removed()) ? cause.removed().getVersion() : 0);
         }
     }
 

@@ -200,9 +200,7 @@ public final class CurrentEntries {
     private Entry identify(VolumeState volume, byte[] key, Entry entry) {
         String id = keptIds.of(volume, key);
         if (id.isEmpty()) {
-            return entry.getVersioned()
-                    ? VersionRecords.withId(entry, keptIds.unusedId(volume, key, entry.getVersion()))
-                    : entry;
+            return VersionRecords.isNull(entry) ? entry : VersionRecords.withId(entry, keptIds.unusedId(volume, key, entry.getVersion()));
         }
         keptIds.forget();
         Entry former = keptIds.displaced(volume, key, id);

@@ -201,7 +201,7 @@ final class NameRepair {
                 .setLeaseId(change.getLeaseId());
         VersionRecords.assignId(entry, volume.getSpec().getVersioning() == VersioningState.VERSIONING_STATE_ENABLED);
         if (!change.getVersionId().isEmpty()) {
-            entry.setVersioned(true).setVersionId(change.getVersionId());
+            VersionRecords.assignId(entry, true).setVersionId(change.getVersionId());
         }
         certain.guess(
                 Family.HEAD,

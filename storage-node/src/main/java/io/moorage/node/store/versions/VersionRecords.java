@@ -31,6 +31,10 @@ public final class VersionRecords {
         return entry.getVersionId().isEmpty() ? Long.toString(entry.getVersion()) : entry.getVersionId();
     }
 
+    public static boolean isNull(Entry version) {
+        return !version.getVersioned();
+    }
+
     /** Returns the position of a version; 0 for the null version. */
     public static long positionOf(Entry entry) {
         return entry.getVersioned() ? entry.getVersion() : 0;
