@@ -31,6 +31,8 @@ class SeedSearchTest {
             Map.entry("FailedAllocationTest.java", "it makes fixed calls, and runs no random workload"),
             Map.entry("S3EncryptionTest.java", "its seeds only fill files"),
             Map.entry("ExtentStoreTest.java", "its seeds only fill files"),
+            Map.entry("ImportIT.java", "it needs MinIO, and a seed does not repeat its threads"),
+            Map.entry("MinioRightsTest.java", "it needs MinIO"),
             Map.entry("MountIT.java", "it needs FUSE, and a seed does not repeat its threads"),
             Map.entry("NemesisTest.java", "bench/nemesis.sh runs it"),
             Map.entry("OneWritingMachineTest.java", "it makes fixed calls, and runs no random workload"),
