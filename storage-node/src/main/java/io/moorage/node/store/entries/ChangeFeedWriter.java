@@ -171,12 +171,17 @@ public final class ChangeFeedWriter {
         if (now != null) {
             change.setVersionId(now.getVersionId());
         } else if (cause.deleteMarker()) {
-            change.setVersionId(VersionRecords.isNull(cause.marker()) ? VersionIds.NULL : cause.marker().getVersionId());
+            change.setVersionId(
+                    VersionRecords.isNull(cause.marker())
+                            ? VersionIds.NULL
+                            : cause.marker().getVersionId());
         }
         if (cause.removed() != null) {
             change.setRemovedVersionId(cause.removed().getVersionId())
                     .setRemovedNullVersion(
-                            VersionRecords.isNull(cause.removed()) ? cause.removed().getVersion() : 0);
+                            VersionRecords.isNull(cause.removed())
+                                    ? cause.removed().getVersion()
+                                    : 0);
         }
     }
 

@@ -200,7 +200,9 @@ public final class CurrentEntries {
     private Entry identify(VolumeState volume, byte[] key, Entry entry) {
         String id = keptIds.of(volume, key);
         if (id.isEmpty()) {
-            return VersionRecords.isNull(entry) ? entry : VersionRecords.withId(entry, keptIds.unusedId(volume, key, entry.getVersion()));
+            return VersionRecords.isNull(entry)
+                    ? entry
+                    : VersionRecords.withId(entry, keptIds.unusedId(volume, key, entry.getVersion()));
         }
         keptIds.forget();
         Entry former = keptIds.displaced(volume, key, id);
