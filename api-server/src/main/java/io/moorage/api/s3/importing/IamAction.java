@@ -8,7 +8,7 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * One of our actions, with the actions that MinIO asks about for the same requests (github.com/minio/minio, cmd/auth-handler.go and the
- * handlers of buckets and objects). An action that MinIO has no request for, such as s3:PutBucketWebsite, is given to nobody.
+ * handlers of buckets and objects). No imported user gets an action that MinIO lacks, such as s3:PutBucketWebsite.
  *
  * @param allowedBy an Allow must cover all of these
  * @param deniedBy a Deny must cover one of these

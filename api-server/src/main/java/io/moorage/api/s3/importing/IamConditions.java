@@ -65,7 +65,7 @@ final class IamConditions {
     /**
      * Returns the values by operator and key; empty if the statement applies to no request.
      *
-     * @param losses is told of each condition without a counterpart
+     * @param losses receives each condition that Moorage cannot express
      */
     Optional<Map<String, Map<String, List<String>>>> translate(IamStatement statement, Consumer<String> losses) {
         for (Map.Entry<String, JsonNode> block : statement.conditions().properties()) {
