@@ -55,7 +55,7 @@ class OptionPairsTest {
             "they start or stop processes",
             "up|down|serve|server|node (start|stop)|mount|unmount",
             "they need a repository or the local Kubernetes",
-            "backup (create|verify|confirm-password)|restore|volume erase",
+            "backup (create|verify|confirm-password)|restore|import|volume erase",
             "its request comes from standard input",
             "kv txn");
 
